@@ -83,7 +83,25 @@ fn list_objects(comparison: &Comparison<'_>, codes: &BTreeSet<RiskCode>) -> Opti
     });
 
     result.ok()?;
-    Some(terms.iter().map(Term::to_text).join(","))
+    Some(join_sibling_topics(&Vec::from_iter(terms.iter().map(Term::to_text))))
+}
+
+/// Names the stem of topics once, if they differ only in the last part: `topic:ci.{a,b}`.
+fn join_sibling_topics(terms: &[String]) -> String {
+    fn split(term: &str) -> Option<(&str, &str)> {
+        let (stem, last) = term.rsplit_once('.')?;
+        (stem.starts_with("topic:") && !last.is_empty()).then_some((stem, last))
+    }
+
+    let runs = terms.chunk_by(|a, b| split(a).zip(split(b)).is_some_and(|(a, b)| a.0 == b.0));
+    let mut texts = runs.map(|run| match split(&run[0]) {
+        Some((stem, _)) if run.len() > 1 => {
+            let lasts = run.iter().filter_map(|term| Some(split(term)?.1));
+            format!("{stem}.{{{}}}", lasts.format(","))
+        }
+        _ => run[0].clone(),
+    });
+    texts.join(",")
 }
 
 /// Objects whose names differ only in a number: `static-config:{1,2,3}/listeners`.

@@ -4,6 +4,8 @@ use super::blind_spots::is_never_selected;
 use crate::base::text::distance_if_similar;
 use crate::diff::{DependentChanges, RiskCode, RiskFilter, RiskLevel, RiskSet, Selection, Totals};
 use crate::model::effective_configs::SharedUnseen;
+use itertools::Itertools as _;
+use std::fmt;
 use std::str::FromStr;
 
 /// All values of `--fail-on`. A change trips the gate if it meets any of them.
@@ -105,6 +107,13 @@ impl Gate {
     }
 }
 
+/// As `--fail-on` takes it.
+impl fmt::Display for Gate {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().map(|value| value.name()).format(",").fmt(f)
+    }
+}
+
 /// One value of `--fail-on`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailOn {
@@ -115,18 +124,30 @@ pub(crate) enum FailOn {
     Code(RiskCode),
 }
 
+impl FailOn {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Any => "any",
+            Self::Never => "never",
+            Self::Level(level) => level.name(),
+            Self::Code(code) => code.name(),
+        }
+    }
+}
+
 impl FromStr for FailOn {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let mut known = vec![("any", Self::Any), ("never", Self::Never)];
-        known.extend(RiskLevel::ALL.map(|level| (level.name(), Self::Level(level))));
-        known.extend(RiskCode::ALL.map(|code| (code.name(), Self::Code(code))));
-        if let Some((_, value)) = known.iter().find(|(name, _)| *name == text.trim()) {
+        let mut known = vec![Self::Any, Self::Never];
+        known.extend(RiskLevel::ALL.map(Self::Level));
+        known.extend(RiskCode::ALL.map(Self::Code));
+        if let Some(value) = known.iter().find(|value| value.name() == text.trim()) {
             return Ok(*value);
         }
 
-        let similar = known.iter().filter_map(|(it, _)| Some((distance_if_similar(text, it)?, it)));
+        let names = known.into_iter().map(Self::name);
+        let similar = names.filter_map(|it| Some((distance_if_similar(text, it)?, it)));
         Err(match similar.min() {
             Some((_, name)) => format!("did you mean {name}?"),
             None => {

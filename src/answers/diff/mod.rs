@@ -1,23 +1,27 @@
 //! The answer of `diff`: whether a change trips the gate, and what could make that wrong.
 //!
-//! The exit status, the last lines of the text, the JSON's `differs`, and what the browser and the
+//! The exit status, the headline, the notes, the JSON's `differs`, and what the browser and the
 //! report say about a comparison as a whole all come from one [`DiffAnswer`].
 
 mod approval;
 mod blind_spots;
 mod dropped_retention;
 mod gate;
+mod headline;
 mod not_compared;
+mod notes;
+mod plan;
 mod unknown_risks;
 mod unseen_configs;
 
 pub(crate) use gate::{FailOn, Gate};
+pub(crate) use notes::Shown;
+pub(crate) use plan::PlanAnswer;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, join_all};
-use crate::diff::expect::PlanReport;
-use crate::diff::{Comparison, Totals, is_reversed};
+use crate::diff::{Action, Comparison, SummaryRow, Totals, is_reversed};
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::Id;
@@ -55,6 +59,8 @@ pub(crate) struct DiffQuestion<'q, 'a> {
     sources: &'q Sources,
     /// What is selected, and cannot be compared.
     not_compared: Vec<Caveat>,
+    /// Set if a value from a file takes the place of a dynamic config.
+    files_in_use: Option<Caveat>,
 }
 
 /// What a comparison comes to.
@@ -68,6 +74,7 @@ pub(crate) struct DiffAnswer {
     has_unknown_past: bool,
     /// Whether the gate has failed only by Kafka's defaults, as a note says.
     is_conditional: bool,
+    has_gate_on_risks: bool,
 }
 
 impl<'q, 'a> DiffQuestion<'q, 'a> {
@@ -76,9 +83,19 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         gate: &'q Gate,
         sources: &'q Sources,
     ) -> Self {
-        let mut question = Self { comparison, gate, sources, not_compared: Vec::new() };
+        let mut question =
+            Self { comparison, gate, sources, not_compared: Vec::new(), files_in_use: None };
         question.not_compared = question.find_not_compared();
         question
+    }
+
+    /// Makes the answer say so if a file takes the place of a config that has this `action`.
+    pub(crate) fn noting_files_in_use(self, action: Action) -> Self {
+        Self { files_in_use: self.relies_on_files(action), ..self }
+    }
+
+    pub(crate) fn files_in_use(&self) -> Option<&Caveat> {
+        self.files_in_use.as_ref()
     }
 
     /// The caveats for what is selected, and cannot be compared.
@@ -104,6 +121,30 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         self.answer_from(self.comparison.totals())
     }
 
+    /// Answers with a few rows, in which similar changes are folded. `None` if `should_continue`,
+    /// which is asked after every change, returns false.
+    pub(crate) fn summarize(
+        &self,
+        reveal: bool,
+        should_continue: &dyn Fn() -> bool,
+    ) -> Option<(DiffAnswer, Vec<SummaryRow>)> {
+        let (rows, totals) = self.comparison.summary(reveal, should_continue)?;
+        Some((self.answer_from(totals), rows))
+    }
+
+    /// Calls `emit` with a row for each change, the worst first. There may be millions, so they are
+    /// not a part of the answer.
+    pub(crate) fn for_each_row<E>(
+        &self,
+        reveal: bool,
+        emit: &mut dyn FnMut(SummaryRow) -> Result<(), E>,
+    ) -> Result<(), E> {
+        self.comparison.run_worst_first(&mut |change, is_unrated| {
+            emit(SummaryRow { is_unrated, ..self.comparison.row(change, reveal) })
+        })?;
+        Ok(())
+    }
+
     /// Answers from the totals of a run that has listed the changes.
     pub(crate) fn answer_from(&self, totals: Totals) -> DiffAnswer {
         let is_tripped = self.gate.is_tripped(&totals);
@@ -118,6 +159,7 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
                 .with_caveats(self.find_undated_file_change())
                 .with_caveats(self.find_possibly_dropped_retention());
         }
+        verdict = verdict.with_caveats(self.files_in_use.clone());
 
         // Even a change that was found may only be the effect of a lost record.
         if self.is_damaged() {
@@ -131,26 +173,16 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         let proves_equality =
             !self.may_lack_changes() && !self.sources.are_unrelated && totals.unrated.is_empty();
         let differs = (totals.has_changes() || proves_equality).then_some(totals.has_changes());
-        let has_unknown_past = self.comparison.has_unknown_past();
-        let is_conditional = self.gate.conditional_changes(&totals).is_some();
-        DiffAnswer { totals, differs, verdict, has_unknown_past, is_conditional }
-    }
-
-    /// Answers whether the changes match a plan. No risk matters for that.
-    pub(crate) fn answer_to_plan(&self, report: &PlanReport) -> Answer {
-        let mut answer = report
-            .answer()
-            .with_doubts(self.sources.doubt)
-            .with_caveats(self.sources.dead_node.clone())
-            .with_caveats(self.not_compared.iter().cloned())
-            .with_caveats(self.find_undated_file_change());
-        if self.is_damaged() {
-            answer.add_doubt(Doubt::Undecided);
-        }
-        if self.sources.has_gaps {
-            answer.add_doubt(Doubt::Unseen);
-        }
-        answer
+        let answer = DiffAnswer {
+            has_unknown_past: self.comparison.has_unknown_past(),
+            is_conditional: self.gate.conditional_changes(&totals).is_some(),
+            has_gate_on_risks: self.gate.is_about_risks(),
+            totals,
+            differs,
+            verdict,
+        };
+        let headline = self.compose_headline(&answer);
+        DiffAnswer { verdict: answer.verdict.with_headline(headline), ..answer }
     }
 
     fn is_damaged(&self) -> bool {
@@ -166,12 +198,10 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         let [before, after] = self.comparison.states();
         let should_be_later = self.sources.are_whole_copies && keeps_writing(after);
         if is_reversed(before, after) {
-            let summary =
-                "The first state is newer than the second. Swap them to see what happened.";
             let is_doubt = self.gate.is_about_risks() && (totals.changes > 0 || should_be_later);
             return Some(Caveat {
                 code: CaveatCode::ReversedStates,
-                summary: summary.into(),
+                summary: headline::REVERSED.into(),
                 is_doubt,
             });
         }
@@ -205,6 +235,10 @@ impl DiffAnswer {
         self.verdict.conclusion() == Conclusion::Failed
     }
 
+    pub(crate) fn has_rows(&self) -> bool {
+        self.totals.changes > 0 || !self.totals.unrated.is_empty()
+    }
+
     /// The sentence for a comparison without any change.
     pub(crate) fn describe_equality(&self) -> &'static str {
         match self.differs {
@@ -226,15 +260,14 @@ impl DiffAnswer {
     pub(crate) fn describe_unrated(&self) -> Vec<String> {
         let unrated = &self.totals.unseen.unrated;
         let mut lines = Vec::new();
-        if unrated.count > 0 {
+        if unrated.count > 0 && !self.has_note_on_configs() {
             let changes = counted(Thousands(unrated.count), "change", "changes");
             let configs = unrated.configs.of_level();
             let keys = join_all(configs.to_merged().keys());
-            let mut line = format!("Unrated: {changes} whose risk depends on the nodes' {keys}.");
-            if !self.has_note_on_configs() {
-                line += &format!(" {}.", describe_cure(&configs));
-            }
-            lines.push(line);
+            let cure = describe_cure(&configs);
+            lines.push(format!(
+                "Unrated: {changes} whose risk depends on the nodes' {keys}. {cure}."
+            ));
         }
         lines.extend(self.describe_uncounted());
         lines

@@ -257,7 +257,7 @@ impl DiffQuestion<'_, '_> {
 
     /// Set if a value from a file takes the place of a dynamic config that only one state has. That
     /// is the first state if `action` is `Removed`, and the second for a revert of what was `Added`.
-    pub(crate) fn relies_on_files(&self, action: Action) -> Option<Caveat> {
+    pub(super) fn relies_on_files(&self, action: Action) -> Option<Caveat> {
         let [_, (after, files)] = self.comparison.sides();
         if files.is_empty() {
             return None;

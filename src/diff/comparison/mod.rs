@@ -24,6 +24,7 @@ use super::{
     Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, SelectionTerm,
     compare_pair, for_each_difference, server_properties_differences,
 };
+use crate::base::sort::sort_by_key;
 use crate::image::{ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
@@ -760,8 +761,8 @@ impl<'a> Comparison<'a> {
         Ok(totals)
     }
 
-    /// The changes in a few rows, the worst first, with similar changes grouped. No change of
-    /// high risk is left out. Returns `None` if `should_continue`, which is asked after every
+    /// The changes in a few rows, the worst first, with similar changes grouped. No change that
+    /// is or may be a high risk is left out. Returns `None` if `should_continue`, which is asked after every
     /// change, returns false.
     pub fn summary(
         &self,
@@ -769,7 +770,8 @@ impl<'a> Comparison<'a> {
         should_continue: &dyn Fn() -> bool,
     ) -> Option<(Vec<SummaryRow>, Totals)> {
         let mut summary = SummaryBuilder::new(self.describer(reveal), self.has_whole_topics);
-        let mut unrated = SummaryBuilder::new(self.describer(reveal), self.has_whole_topics);
+        let mut unrated =
+            SummaryBuilder::new(self.describer(reveal), self.has_whole_topics).for_unrated();
         let totals = self.run(&mut |change| {
             let builder = if change.is_unrated() { &mut unrated } else { &mut summary };
             builder.add(&change);
@@ -779,9 +781,10 @@ impl<'a> Comparison<'a> {
 
         let mut rows = summary.finish();
         let after_high = rows.partition_point(|row| row.risk_level() == Some(RiskLevel::High));
-        let unrated =
-            unrated.finish().into_iter().map(|row| SummaryRow { is_unrated: true, ..row });
-        rows.splice(after_high..after_high, unrated.chain(self.unrated_rows(&totals, reveal)));
+        let mut unrated = unrated.finish();
+        unrated.extend(self.unrated_rows(&totals, reveal));
+        sort_by_key(&mut unrated, SummaryRow::is_folded);
+        rows.splice(after_high..after_high, unrated);
         Some((rows, totals))
     }
 

@@ -7,7 +7,7 @@ use crate::base::text::{Thousands, counted};
 use crate::diff::describe::kind_nouns;
 use crate::diff::matching::ImagePair;
 use crate::diff::risk::{Reach, RiskCode, RiskSource, sources_of};
-use crate::diff::summary::SummaryBuilder;
+use crate::diff::summary::{SummaryBuilder, has_foldable_name};
 use crate::diff::{Action, AssessedDifference, Difference, RiskLevel, SelectionTerm, SummaryRow};
 use crate::image::rewind::Key;
 use crate::image::{FieldSet, Image, RecordResolver, State, Unknowns};
@@ -382,7 +382,9 @@ impl<'a> Comparison<'a> {
         const MAX_SAMPLES: usize = 20;
         let mut rows = Vec::new();
         let mut groups = BTreeMap::<Kind, SummaryRow>::new();
-        let mut known_changes = SummaryBuilder::new(self.describer(reveal), self.has_whole_topics);
+        let builder = || SummaryBuilder::new(self.describer(reveal), self.has_whole_topics);
+        let mut known_changes = builder().for_unrated();
+        let mut named_objects = builder().for_unrated();
         for UnratedChange { change, .. } in &totals.unrated {
             let difference = &change.difference;
             let kind = difference.kind();
@@ -394,6 +396,8 @@ impl<'a> Comparison<'a> {
 
             if !self.describer(reveal).has_unknown_side(difference) {
                 known_changes.add(change);
+            } else if !is_routine && has_foldable_name(difference) {
+                named_objects.add(change);
             } else if !is_routine {
                 rows.push(self.row(change.clone(), reveal));
             } else if let Some(group) = groups.get_mut(&kind) {
@@ -405,6 +409,7 @@ impl<'a> Comparison<'a> {
                 groups.insert(kind, self.row(change.clone(), reveal));
             }
         }
+        rows.extend(named_objects.finish());
         rows.extend(known_changes.finish());
 
         for (kind, mut group) in groups {

@@ -9,7 +9,7 @@ use crate::answers::diff::{DiffQuestion, Gate, Sources};
 use crate::base::ids::Offset;
 use crate::base::messages::MessageQueue;
 use crate::base::problem;
-use crate::base::text::{Thousands, counted, truncate_start};
+use crate::base::text::{Thousands, counted, escape, truncate_start};
 use crate::diff::{ChangeRows, Comparison, RiskLevel, Selection, SummaryRow, is_reversed};
 use crate::evidence::{CopyCache, LogOpener};
 use crate::image::{Needs, Progress as _, State, StepSize};
@@ -326,39 +326,46 @@ impl ComparedStates {
         let selection = Selection::default();
         let reveal = ctx.tree().reveals_secrets();
         let comparison = self.compare(&selection, ctx);
-        // With `all`, and so for a filter, no object hides in a group.
-        let (lines, totals) = if shows_all {
-            let mut lines = Vec::new();
-            let totals = comparison.run_worst_first(&mut |change, is_unrated| {
-                if lines.len() < MAX_LISTED_CHANGES {
-                    lines.push(SummaryRow { is_unrated, ..comparison.row(change, reveal) });
-                }
-                progress.advance(0).then_some(()).ok_or(())
-            });
-            (lines, totals.ok()?)
-        } else {
-            comparison.summary(reveal, &|| progress.advance(0))?
-        };
-        let (answer, is_complete) = ask(&comparison, |question| {
-            (question.answer_from(totals), question.has_complete_states())
-        });
-        let totals = &answer.totals;
-        let notes = [
-            (lines.len() >= MAX_LISTED_CHANGES, ", not all listed"),
-            (!is_complete, ", incomplete because of damage"),
-            (!totals.unrated.is_empty(), ", and unrated ones"),
-        ];
-        let mut notes: String =
-            notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
-        if !notes.is_empty() {
-            notes.push(',');
-        }
-        let rows = list_rows(lines, reveal);
-        let empty = answer.describe_equality();
-        let summary = format!("{}{notes} {}", Thousands(totals.changes), self.description);
-        let command_line = self.command_line.clone();
-        Some(Listing { command_line, ..Listing::new(rows, empty).with_summary(summary) })
+        ask(&comparison, |question| {
+            // With `all`, and so for a filter, no object hides in a group.
+            let (answer, lines) = if shows_all {
+                (question.answer(), list_each_change(question, reveal, progress)?)
+            } else {
+                question.summarize(reveal, &|| progress.advance(0))?
+            };
+
+            let mut count = Thousands(answer.totals.changes).to_string();
+            if lines.len() > MAX_LISTED_CHANGES {
+                count += " (not all listed)";
+            }
+            if !question.has_complete_states() {
+                count += " (incomplete because of damage)";
+            }
+            let headline = answer.verdict.headline().text();
+            let mut listing = if lines.is_empty() {
+                Listing::new(Vec::new(), headline)
+            } else {
+                let legend = escape(&headline).into_owned();
+                Listing { legend, ..Listing::new(list_rows(lines, reveal), "") }
+            };
+            listing.command_line.clone_from(&self.command_line);
+            Some(listing.with_summary(format!("{count} {}", self.description)))
+        })
     }
+}
+
+/// One more than is listed, if there are more. None if canceled.
+fn list_each_change(
+    question: &DiffQuestion<'_, '_>,
+    reveal: bool,
+    progress: &TaskProgress,
+) -> Option<Vec<SummaryRow>> {
+    let mut lines = Vec::new();
+    let _stopped_early = question.for_each_row(reveal, &mut |row| {
+        lines.push(row);
+        if lines.len() <= MAX_LISTED_CHANGES && progress.advance(0) { Ok(()) } else { Err(()) }
+    });
+    progress.advance(0).then_some(lines)
 }
 
 /// Reads the answer that `kraftlens diff` has without options.

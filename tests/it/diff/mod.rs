@@ -6,6 +6,7 @@ mod command;
 mod counting;
 mod effects;
 mod expect;
+mod folding;
 mod gates;
 mod meanings;
 mod passwords;

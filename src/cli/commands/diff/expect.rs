@@ -1,14 +1,14 @@
 //! `diff --expect`: reads the plan, and prints how the changes depart from it.
 
 use super::{DiffArgs, DiffFormat, DiffInputs, Run, defects_of_both, json};
-use crate::base::answer::AnswerStatus;
+use crate::answers::diff::PlanAnswer;
 use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::text::{Escaped, Thousands, counted, join_all, reject_utf16};
+use crate::base::text::{Escaped, Thousands, reject_utf16};
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
-use crate::diff::expect::{
-    Deviation, DeviationKind, ExpectedChanges, PlanError, PlanReport, check_plan,
-};
+#[cfg(test)]
+use crate::diff::expect::DeviationKind;
+use crate::diff::expect::{Deviation, ExpectedChanges, PlanError, PlanReport, check_plan};
 use crate::diff::{RiskCode, Totals, is_reversed};
 use crate::model::{ObjectKey, Value};
 use crate::render::formats::caveats::{CaveatColumns, Caveats};
@@ -106,21 +106,22 @@ pub(super) fn run(run: &Run<'_>, plan: &PlanFile, console: &mut Console<'_>) -> 
     let report = check_plan(&plan.changes, comparison, question.has_complete_states(), reveal)
         .map_err(|error| describe_error(&plan.path, &error))?;
     let answer = question.answer_to_plan(&report);
-    ctx.note_caveats(answer.caveats());
-    run.note_damage(&Totals::default());
+    ctx.note_caveats(answer.verdict.caveats());
+    for note in question.describe_damage(&Totals::default()) {
+        ctx.queue_note(note);
+    }
 
     if !ctx.flags.quiet {
-        let matches = (!answer.is_unknown()).then(|| answer.status() == AnswerStatus::Clear);
-        let caveats = [answer.caveats(), &inputs.input_caveats()].concat();
-        let output = Output { report: &report, matches, caveats: inputs.caveats(&caveats) };
+        let caveats = [answer.verdict.caveats(), &inputs.input_caveats()].concat();
+        let output = Output { report: &report, answer: &answer, caveats: inputs.caveats(&caveats) };
         output.print(args, inputs, reveal, console)?;
     }
-    Ok(answer.with_defects(&defects_of_both(inputs, &ctx.flags)))
+    Ok(answer.verdict.with_defects(&defects_of_both(inputs, &ctx.flags)))
 }
 
 struct Output<'a> {
     report: &'a PlanReport,
-    matches: Option<bool>,
+    answer: &'a PlanAnswer,
     caveats: Caveats<'a>,
 }
 
@@ -150,41 +151,13 @@ impl Output<'_> {
             rows.write(&DeviationJson::new(deviation, reveal), console.out)?;
         }
         let PlanReport { planned, as_planned, already_in_place, unselected, .. } = *self.report;
-        let matches = self.matches;
+        let matches = self.answer.matches;
         rows.end(&Tail { matches, planned, as_planned, already_in_place, unselected }, console.out)
-    }
-
-    fn headline(&self) -> String {
-        let report = self.report;
-        let counts = DeviationKind::ALL.map(|kind| (report.count(kind), kind));
-        let counts = counts.iter().filter(|(count, _)| *count > 0);
-        let counts = join_all(counts.map(|(count, kind)| format!("{} {kind}", Thousands(*count))));
-        let running = report.count(DeviationKind::Running);
-        match (self.matches, report.planned) {
-            (Some(true), 0) => "Nothing had to change, and nothing did.".to_owned(),
-            (Some(true), 1) => "The planned change happened, and no other.".to_owned(),
-            (Some(true), count) => {
-                format!(
-                    "All {} objects in the plan changed as planned, and nothing else did.",
-                    Thousands(count)
-                )
-            }
-            (Some(false), _) => format!("The changes do not match the plan: {counts}."),
-            (None, _) if running > 0 => {
-                let moves = counted(Thousands(running), "planned move is", "planned moves are");
-                format!("It is too early to tell: {moves} still running.")
-            }
-            (None, _) if counts.is_empty() => {
-                "Cannot tell whether the changes match the plan: the comparison is incomplete."
-                    .to_owned()
-            }
-            (None, _) => format!("Cannot tell whether the changes match the plan: {counts}."),
-        }
     }
 
     fn page(&self, lists_all: bool) -> Page {
         let mut page = Page::default();
-        page.line(self.headline(), None);
+        page.add_headline(self.answer.verdict.headline());
 
         let mut rows = Vec::new();
         for (kind, group) in &self.report.deviations.iter().chunk_by(|it| it.kind) {
@@ -200,34 +173,16 @@ impl Output<'_> {
             }
         }
         page.paragraph(rows);
-        if let Some(footer) = self.footer() {
+        if let Some(scope) = &self.answer.scope {
             page.blank_line();
-            page.line(footer, Tone::Dim);
+            page.line(scope, Tone::Dim);
         }
         page
     }
 
-    fn footer(&self) -> Option<String> {
-        let PlanReport { planned, as_planned, already_in_place, unselected, .. } = *self.report;
-        let mut sentences = Vec::new();
-        if self.matches != Some(true) && planned > 0 {
-            let objects = counted(Thousands(planned), "object", "objects");
-            sentences.push(format!("As planned: {} of {objects}.", Thousands(as_planned)));
-        }
-        if already_in_place > 0 {
-            let count = counted(Thousands(already_in_place), "partition was", "partitions were");
-            sentences.push(format!("{count} already on the planned brokers."));
-        }
-        if unselected > 0 {
-            let objects = counted(Thousands(unselected), "object", "objects");
-            sentences.push(format!("Not selected: {objects} in the plan."));
-        }
-        (!sentences.is_empty()).then(|| sentences.join(" "))
-    }
-
     fn write_markdown(&self, inputs: &DiffInputs<'_>, out: &mut dyn Write) -> io::Result<()> {
         let mut page = Page::default();
-        page.line(self.headline(), None);
+        page.add_headline(self.answer.verdict.headline());
         page.append(super::markdown::introduction(inputs, self.caveats));
         write_page(&page, out)?;
 
@@ -238,7 +193,7 @@ impl Output<'_> {
             }
             writeln!(out)?;
         }
-        self.footer().map_or(Ok(()), |footer| writeln!(out, "{footer}"))
+        self.answer.scope.iter().try_for_each(|scope| writeln!(out, "{scope}"))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::cli::args::operands::holds_only_snapshots;
 use crate::cli::args::server_properties::FoundConfigs;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{Selection, are_different_clusters, is_reversed};
+use crate::diff::{Selection, are_different_clusters};
 use crate::evidence::combine_configs;
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::{Needs, State, available_ranges};
@@ -481,23 +481,5 @@ impl<'a> DiffInputs<'a> {
 
     pub(super) fn is_masked(&self) -> bool {
         [&self.before, &self.after].iter().any(|input| input.state.image().log().is_masked())
-    }
-
-    /// A warning if the states are from different clusters, or in reverse order.
-    pub(super) fn comparison_caveat(&self) -> Option<String> {
-        if self.compares_by_name {
-            let ids = match [&self.before, &self.after]
-                .map(|input| input.state.image().log().side_files().cluster_id())
-            {
-                [Some(one), Some(other)] if one != other => {
-                    format!(" (clusters {one} and {other})")
-                }
-                _ => String::new(),
-            };
-            return Some(format!("Compared by name{ids}, ignoring IDs, epochs and addresses."));
-        }
-        is_reversed(&self.before.state, &self.after.state).then(|| {
-            "The first state is newer than the second. Swap them to see what happened.".to_owned()
-        })
     }
 }

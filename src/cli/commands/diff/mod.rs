@@ -9,10 +9,9 @@ mod query;
 mod script;
 mod text;
 
-use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate};
-use crate::base::caveat::{Caveat, CaveatCode};
+use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate, Shown};
+use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Defects, Severity};
-use crate::base::text::{Thousands, counted};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::query::{QueryArgs, describe_columns};
 use crate::cli::args::selection::SelectionArgs;
@@ -24,7 +23,6 @@ use crate::diff::{
     Action, AssessedDifference, ChangeRows, Comparison, Conditions, Selection, SelectionTerm,
     SummaryRow, Totals,
 };
-use crate::evidence::describe_lost_records;
 use crate::query::table::Query;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -198,27 +196,22 @@ pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> 
     }
     let gate = args.gate();
     let sources = inputs.sources(args);
-    let question = DiffQuestion::new(&comparison, &gate, &sources);
+    let mut question = DiffQuestion::new(&comparison, &gate, &sources);
 
     // A revert script deletes the configs that are new.
     let deleted = if args.format == DiffFormat::Commands { Action::Added } else { Action::Removed };
-    let on_files = if ctx.flags.quiet { None } else { question.relies_on_files(deleted) };
-    let run = Run {
-        args,
-        query,
-        inputs: &inputs,
-        comparison: &comparison,
-        question: &question,
-        on_files,
-        ctx,
-    };
+    if !ctx.flags.quiet {
+        question = question.noting_files_in_use(deleted);
+    }
+    let run =
+        Run { args, query, inputs: &inputs, comparison: &comparison, question: &question, ctx };
     if let Some(plan) = &plan {
         return expect::run(&run, plan, console);
     }
-    let answer = run.print(console)?;
+    let (answer, shown) = run.print(console)?;
     console.out.flush()?;
 
-    run.add_notes(&answer);
+    run.add_notes(&answer, shown);
     Ok(answer.verdict.with_defects(&defects_of_both(&inputs, &ctx.flags)))
 }
 
@@ -241,46 +234,34 @@ struct Run<'a> {
     inputs: &'a DiffInputs<'a>,
     comparison: &'a Comparison<'a>,
     question: &'a DiffQuestion<'a, 'a>,
-    /// Set if a value from a file takes the place of a dynamic config.
-    on_files: Option<Caveat>,
     ctx: &'a Context,
 }
 
 impl Run<'_> {
     /// Most formats list the changes while they are found, and get the answer from those totals.
-    fn print(&self, console: &mut Console<'_>) -> io::Result<DiffAnswer> {
-        let reveal = self.ctx.flags.reveal;
-        match self.args.format {
-            _ if self.ctx.flags.quiet => Ok(self.question.answer()),
-            _ if query::prints_table(self.args, self.query) => query::print_table(self, console),
-            DiffFormat::Text => self.print_text(console),
+    fn print(&self, console: &mut Console<'_>) -> io::Result<(DiffAnswer, Shown)> {
+        let answer = match self.args.format {
+            _ if self.ctx.flags.quiet => return Ok((self.question.answer(), Shown::Status)),
+            _ if query::prints_table(self.args, self.query) => query::print_table(self, console)?,
+            DiffFormat::Text => return self.print_text(console),
+            DiffFormat::Markdown => return Ok((markdown::write(self, console.out)?, Shown::Page)),
             DiffFormat::Json => {
                 let answer = self.question.answer();
                 self.print_json(RowFormat::Json, &self.saved_caveats(&answer), console)?;
-                Ok(answer)
+                answer
             }
-            DiffFormat::Jsonl => self.print_json(RowFormat::Jsonl, &[], console),
-            DiffFormat::Csv => self.print_csv(console),
-            DiffFormat::Markdown => {
-                let answer = self.question.answer();
-                let mut caveats = self.saved_caveats(&answer);
-                // The introduction says that already.
-                caveats.retain(|caveat| caveat.code != CaveatCode::ReversedStates);
-                let caveats = self.inputs.caveats(&caveats);
-                let Self { args, inputs, comparison, .. } = self;
-                markdown::write(args, inputs, comparison, &answer, caveats, reveal, console.out)?;
-                Ok(answer)
-            }
+            DiffFormat::Jsonl => self.print_json(RowFormat::Jsonl, &[], console)?,
+            DiffFormat::Csv => self.print_csv(console)?,
             DiffFormat::Commands => {
-                Ok(self.question.answer_from(script::write_script(self, console.out)?))
+                self.question.answer_from(script::write_script(self, console.out)?)
             }
-        }
+        };
+        Ok((answer, Shown::Rows))
     }
 
     /// A saved answer is read without the notes on stderr.
     fn saved_caveats(&self, answer: &DiffAnswer) -> Vec<Caveat> {
         let mut caveats = answer.verdict.caveats().to_vec();
-        caveats.extend(self.on_files.clone());
         caveats.extend(self.inputs.input_caveats());
         caveats
     }
@@ -297,32 +278,40 @@ impl Run<'_> {
         self.ctx.is_output_discarded.load(Ordering::Relaxed)
     }
 
-    fn print_text(&self, console: &mut Console<'_>) -> io::Result<DiffAnswer> {
-        let Self { args, inputs, comparison, .. } = self;
-        let reveal = self.ctx.flags.reveal;
-        let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
-        let mut has_groups = false;
-        let totals = if args.verbose > 0 {
-            comparison.run_worst_first(&mut |change, is_unrated| {
-                if self.is_unread() {
-                    return Ok(());
-                }
-                let row = SummaryRow { is_unrated, ..comparison.row(change, reveal) };
-                table.print_row(&row, console)
-            })?
-        } else {
-            let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
-            has_groups = rows.iter().any(|row| row.count > 1);
-            table.print_summary(&rows, console)?;
-            totals
-        };
-
-        // Like diff(1), it prints nothing for a script if there is no difference.
-        let answer = self.question.answer_from(totals);
-        if answer.totals.changes > 0 || !answer.totals.unrated.is_empty() || console.is_terminal {
-            console.show(&text::footer(inputs, &answer, has_groups))?;
+    /// Like diff(1), it prints nothing for a script if there is no difference.
+    fn print_text(&self, console: &mut Console<'_>) -> io::Result<(DiffAnswer, Shown)> {
+        let (answer, summary) = self.answer_for_page();
+        if !answer.has_rows() && !console.is_terminal {
+            return Ok((answer, Shown::Rows));
         }
-        Ok(answer)
+        text::print(self, &answer, summary.as_deref(), console)?;
+        Ok((answer, Shown::Page))
+    }
+
+    /// The answer, with its folded rows unless `-v` lists each change.
+    fn answer_for_page(&self) -> (DiffAnswer, Option<Vec<SummaryRow>>) {
+        if self.args.verbose == 0
+            && let Some((answer, rows)) = self.question.summarize(self.ctx.flags.reveal, &|| true)
+        {
+            return (answer, Some(rows));
+        }
+        (self.question.answer(), None)
+    }
+
+    /// Shows the folded rows, or else a row for each change.
+    fn for_each_row(
+        &self,
+        summary: Option<&[SummaryRow]>,
+        show: &mut dyn FnMut(&SummaryRow) -> io::Result<()>,
+    ) -> io::Result<()> {
+        if let Some(rows) = summary {
+            return rows.iter().try_for_each(show);
+        }
+        // The exit status is known, so the rows can end as soon as nobody reads them.
+        let listed = self.question.for_each_row(self.ctx.flags.reveal, &mut |row| {
+            if self.is_unread() { Err(None) } else { show(&row).map_err(Some) }
+        });
+        if let Err(Some(error)) = listed { Err(error) } else { Ok(()) }
     }
 
     fn print_json(
@@ -363,39 +352,11 @@ impl Run<'_> {
     }
 
     /// Puts on stderr what the output does not say.
-    fn add_notes(&self, answer: &DiffAnswer) {
+    fn add_notes(&self, answer: &DiffAnswer, shown: Shown) {
         let Self { args, inputs, ctx, .. } = self;
-        let totals = &answer.totals;
-        let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-        let is_replaced =
-            inputs.are_unrelated && !answer.is_tripped() && answer.verdict.is_unknown();
-        if (is_replaced || !(is_listed || ctx.flags.quiet || args.by_name))
-            && let Some(caveat) = inputs.comparison_caveat()
-        {
-            ctx.queue_note(caveat);
+        for note in self.question.list_notes(answer, shown) {
+            ctx.queue_note(note);
         }
-        if is_replaced {
-            let note = "add --by-name if these are meant to be two clusters; if not, the cluster was replaced";
-            ctx.queue_note(note.to_owned());
-        }
-
-        // The last lines of a table say what is unrated, and the first which state is newer.
-        let has_table = matches!(args.format, DiffFormat::Text | DiffFormat::Markdown)
-            && !query::prints_table(args, self.query);
-        let has_unrated = !totals.unrated.is_empty() || totals.unseen.unrated.count > 0;
-        for caveat in answer.verdict.caveats().iter().chain(&self.on_files) {
-            let is_in_output = match caveat.code {
-                CaveatCode::ReversedStates => true,
-                CaveatCode::UnknownPast => has_table || !has_unrated,
-                CaveatCode::UnknownConfigs => has_table && has_unrated,
-                _ => false,
-            };
-            let is_reason = caveat.is_doubt && answer.verdict.is_unknown();
-            if is_reason || !(is_in_output || ctx.flags.quiet) {
-                ctx.queue_note(caveat.summary.clone());
-            }
-        }
-        self.note_damage(totals);
 
         let accepts = |terms: &str| {
             let mut approved = DiffArgs::clone(args);
@@ -406,22 +367,6 @@ impl Run<'_> {
             && let Some(note) = self.question.describe_approval(answer, accepts)
         {
             ctx.queue_note(note);
-        }
-    }
-
-    fn note_damage(&self, totals: &Totals) {
-        let DiffInputs { before, after, .. } = self.inputs;
-        for input in [before, after].into_iter().filter(|it| it.is_damaged()) {
-            let reason = describe_lost_records(&input.state)
-                .unwrap_or_else(|| "some data is damaged or unreadable".to_owned());
-            let path = input.path.display();
-            self.ctx.queue_note(format!("the comparison is incomplete: in {path}, {reason}"));
-        }
-        if totals.hidden_by_damage > 0 {
-            let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
-            self.ctx.queue_note(format!(
-                "omitted {count} that the damage may have caused; use --include-damaged to show all"
-            ));
         }
     }
 }

@@ -43,7 +43,13 @@ pub(super) fn print_table(run: &Run<'_>, console: &mut Console<'_>) -> io::Resul
     };
     if format == ResultFormat::Markdown {
         let caveats = run.saved_caveats(&question.answer());
-        write_page(&markdown::introduction(inputs, inputs.caveats(&caveats)), console.out)?;
+        let mut page = markdown::introduction(inputs, inputs.caveats(&caveats));
+        if inputs.compares_by_name
+            && let Some(warning) = question.describe_states()
+        {
+            page.line(warning, None);
+        }
+        write_page(&page, console.out)?;
     }
 
     let style =

@@ -159,7 +159,7 @@ pub(super) fn write_script(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Tot
 
     write_header(inputs, &revert.commands, out)?;
     // Whoever reviews the script does not see the notes on stderr.
-    if let Some(caveat) = &run.on_files {
+    if let Some(caveat) = run.question.files_in_use() {
         writeln!(out, "\n{}", shell_comment(&to_sentence(&caveat.summary)))?;
     }
     for command in &revert.commands {

@@ -1,10 +1,8 @@
-//! The text of `diff`: one row per change or group of changes, and the totals.
+//! The text of `diff`: the headline, one row per change or group of changes, and the scope.
 
-use super::{DiffArgs, DiffInputs};
+use super::{DiffArgs, DiffInputs, Run};
 use crate::answers::diff::DiffAnswer;
-use crate::base::text::{
-    HumanTime, PadRight, Thousands, counted, display_width, escape, escape_keeping_shell_quotes,
-};
+use crate::base::text::{HumanTime, PadRight, display_width, escape, escape_keeping_shell_quotes};
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, RiskLevel, SummaryRow};
 use crate::image::State;
@@ -12,66 +10,76 @@ use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
 use std::io;
 
-/// The width of the column of subjects is that of the longest, up to this. Longer subjects are not
-/// cut.
-const MAX_SUBJECT_WIDTH: usize = 36;
+/// The column of subjects is as wide as the longest, up to this. Longer subjects are not cut.
+const MAX_SUBJECT_WIDTH: usize = 72;
+/// Its width with `-v`, whose rows are printed before the longest is known.
+const VERBOSE_SUBJECT_WIDTH: usize = 36;
+/// On a terminal, subjects get more than a third of a line only if this much is left.
+const MIN_REST_WIDTH: usize = 64;
 /// `medium` and a gap.
 const RISK_WIDTH: usize = 8;
 
+/// `summary` has the folded rows, unless `-v` lists each change.
+pub(super) fn print(
+    run: &Run<'_>,
+    answer: &DiffAnswer,
+    summary: Option<&[SummaryRow]>,
+    console: &mut Console<'_>,
+) -> io::Result<()> {
+    let mut head = Page::default();
+    head.add_headline(answer.verdict.headline());
+    if summary.is_none() && answer.has_rows() {
+        head.line(format!("--- {}", run.inputs.before), Tone::Heading);
+        head.line(format!("+++ {}", run.inputs.after), Tone::Heading);
+    }
+    console.show(&head)?;
+
+    // A single row needs no space to stand out.
+    let is_spaced = summary.map_or(answer.has_rows(), |rows| rows.len() > 1);
+    if is_spaced {
+        writeln!(console.out)?;
+    }
+    let table = ChangeTable::new(run, summary, console.terminal_width());
+    run.for_each_row(summary, &mut |row| table.print_row(row, console))?;
+
+    let scope = scope(run, answer, summary);
+    if is_spaced && scope != Page::default() {
+        writeln!(console.out)?;
+    }
+    console.show(&scope)
+}
+
 /// Prints rows in three columns: the risk, the object, and what happened. The risk comes first,
 /// where no name can push it aside.
-pub(super) struct ChangeTable<'a> {
+struct ChangeTable<'a> {
     inputs: &'a DiffInputs<'a>,
     args: &'a DiffArgs,
     reveal: bool,
     subject_width: usize,
     risk_width: usize,
     screen_width: Option<usize>,
-    has_printed_row: bool,
 }
 
 impl<'a> ChangeTable<'a> {
-    pub(super) fn new(
-        inputs: &'a DiffInputs<'a>,
-        args: &'a DiffArgs,
-        reveal: bool,
-        screen_width: Option<usize>,
-    ) -> Self {
-        let subject_width =
-            screen_width.map_or(MAX_SUBJECT_WIDTH, |width| MAX_SUBJECT_WIDTH.min(width / 3));
-        Self {
-            inputs,
-            args,
-            reveal,
-            subject_width,
-            risk_width: RISK_WIDTH,
-            screen_width,
-            has_printed_row: false,
+    fn new(run: &Run<'a>, summary: Option<&[SummaryRow]>, screen_width: Option<usize>) -> Self {
+        let room = screen_width
+            .map_or(usize::MAX, |width| (width / 3).max(width.saturating_sub(MIN_REST_WIDTH)));
+        let mut subject_width = VERBOSE_SUBJECT_WIDTH.min(room);
+        let mut risk_width = RISK_WIDTH;
+        if let Some(rows) = summary {
+            let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
+            let fitting = widths.filter(|width| *width <= MAX_SUBJECT_WIDTH.min(room));
+            subject_width = fitting.max().unwrap_or(0);
+            if rows.iter().all(|row| row.risk_label().is_empty()) {
+                risk_width = 0;
+            }
         }
+
+        let Run { inputs, args, ctx, .. } = *run;
+        Self { inputs, args, reveal: ctx.flags.reveal, subject_width, risk_width, screen_width }
     }
 
-    pub(super) fn print_summary(
-        &mut self,
-        rows: &[SummaryRow],
-        console: &mut Console<'_>,
-    ) -> io::Result<()> {
-        let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
-        self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
-        self.risk_width =
-            if rows.iter().any(|row| !row.risk_label().is_empty()) { RISK_WIDTH } else { 0 };
-        rows.iter().try_for_each(|row| self.print_row(row, console))
-    }
-
-    pub(super) fn print_row(
-        &mut self,
-        row: &SummaryRow,
-        console: &mut Console<'_>,
-    ) -> io::Result<()> {
-        if !self.has_printed_row {
-            console.show(&self.introduction())?;
-        }
-        self.has_printed_row = true;
-
+    fn print_row(&self, row: &SummaryRow, console: &mut Console<'_>) -> io::Result<()> {
         let paint = console.paint;
         let (mark, tone) = action_mark(row.action);
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
@@ -124,23 +132,6 @@ impl<'a> ChangeTable<'a> {
         page.rows(rows);
         page
     }
-
-    /// What to know before reading the rows.
-    fn introduction(&self) -> Page {
-        let mut page = Page::default();
-        if let Some(caveat) = self.inputs.comparison_caveat() {
-            page.line(caveat, Tone::Warning);
-        }
-        if self.inputs.compares_by_name {
-            page.line("Lines with - are only in the first, lines with + only in the second.", None);
-        }
-        if self.args.verbose > 0 {
-            page.line(format!("--- {}", self.inputs.before), Tone::Heading);
-            page.line(format!("+++ {}", self.inputs.after), Tone::Heading);
-        }
-        page.blank_line();
-        page
-    }
 }
 
 fn origin_row(label: &str, state: &State, record: Option<RecordRef>) -> Option<Row> {
@@ -163,53 +154,12 @@ fn risk_tone(level: RiskLevel) -> Tone {
     }
 }
 
-/// The last lines: the totals. `has_groups` says whether a row stood for several objects.
-pub(super) fn footer(inputs: &DiffInputs<'_>, answer: &DiffAnswer, has_groups: bool) -> Page {
-    let totals = &answer.totals;
+/// The lines after the rows.
+pub(super) fn scope(run: &Run<'_>, answer: &DiffAnswer, summary: Option<&[SummaryRow]>) -> Page {
+    let has_folded_rows = summary.unwrap_or_default().iter().any(SummaryRow::is_folded);
     let mut page = Page::default();
-    if totals.changes > 0 {
-        page.line("", None);
-        let changes = counted(Thousands(totals.changes), "change", "changes");
-        let levels = totals
-            .by_risk_level
-            .iter()
-            .map(|(level, count)| format!("{} {level}", Thousands(*count)));
-        let levels = levels.collect::<Vec<_>>().join(", ");
-        let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
-        let more = if has_groups { " -v lists each object." } else { "" };
-        page.line(format!("{changes}{}.{risks}{more}", describe_span(inputs)), Tone::Dim);
-    } else if totals.unrated.is_empty() {
-        page.line(answer.describe_equality(), None);
-    }
-    for line in answer.describe_unrated() {
+    for line in run.question.describe_scope(answer, has_folded_rows) {
         page.line(line, Tone::Dim);
     }
-    if totals.unselected > 0 {
-        let objects = counted(Thousands(totals.unselected), "object", "objects");
-        page.line(format!("Not selected: changes to {objects}."), Tone::Dim);
-    }
     page
-}
-
-/// ` in 58 offsets, 2026-11-30 06:04:50 to 06:04:57`, or as much of that as is known.
-fn describe_span(inputs: &DiffInputs<'_>) -> String {
-    let from = inputs.before.state.image().provenance();
-    let to = inputs.after.state.image().provenance();
-    let offsets = to.offset.0.abs_diff(from.offset.0);
-    if inputs.compares_by_name {
-        return String::new();
-    }
-    let mut span = String::new();
-    if offsets > 0 && from.offset.0.min(to.offset.0) >= 0 {
-        span = format!(" in {}", counted(Thousands(offsets), "offset", "offsets"));
-    }
-    let from = from.time;
-    let to = to.time;
-    if from.0.min(to.0) < 0 {
-        span
-    } else if from.0 / 1000 == to.0 / 1000 {
-        format!("{span}, at {}", HumanTime(to))
-    } else {
-        format!("{span}, {} to {}", HumanTime(from), HumanTime(to))
-    }
 }

@@ -1,6 +1,5 @@
 //! The answer of `diff --expect`.
 
-use crate::base::answer::{Answer, Doubt};
 use crate::base::text::named;
 use crate::diff::RiskCode;
 use crate::model::{ObjectKey, Value};
@@ -62,19 +61,5 @@ pub struct PlanReport {
 impl PlanReport {
     pub(crate) fn count(&self, kind: DeviationKind) -> u64 {
         self.deviations.iter().filter(|deviation| deviation.kind == kind).count() as u64
-    }
-
-    /// It passes only if exactly the planned changes happened.
-    pub(crate) fn answer(&self) -> Answer {
-        let has = |kind| self.count(kind) > 0;
-        // While some partitions are moving, the others may be waiting for their turn.
-        let lacks_change = has(DeviationKind::Missing) && !has(DeviationKind::Running);
-        let mut answer = Answer::of_check(
-            has(DeviationKind::Extra) || has(DeviationKind::Different) || lacks_change,
-        );
-        if has(DeviationKind::Running) || has(DeviationKind::Unknown) {
-            answer.add_doubt(Doubt::Unseen);
-        }
-        answer
     }
 }

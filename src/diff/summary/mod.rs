@@ -1,4 +1,8 @@
-//! Groups changes into rows, if they differ at most in broker IDs and partition numbers.
+//! Groups changes into rows, if they differ at most in broker IDs, partition numbers or a name.
+
+mod names;
+
+pub(super) use names::has_foldable_name;
 
 use super::describe::message::{Message, Wording};
 use super::describe::{
@@ -10,6 +14,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::{Thousands, join_all, join_all_with_noun};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
+use names::{Fold, Name};
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 
@@ -42,11 +47,16 @@ impl SummaryRow {
         if self.is_unrated { "unrated" } else { self.risk_level().map_or("", RiskLevel::name) }
     }
 
+    /// Whether it stands for several objects.
+    pub(crate) fn is_folded(&self) -> bool {
+        self.count > 1
+    }
+
     fn section(&self) -> Section<'_> {
         let Some(first) = self.sample_changes.first() else { return Section::Cluster };
         match first.difference.user() {
             None => Section::Cluster,
-            Some(_) if self.count > 1 => Section::SeveralUsers,
+            Some(_) if self.is_folded() => Section::SeveralUsers,
             Some(name) => {
                 let is_detail = first.difference.kind() != Kind::Scram;
                 Section::User { name, is_detail, message: &self.message }
@@ -87,22 +97,28 @@ struct GroupClass {
     risk: Option<RiskCode>,
     /// Whether the objects are nodes, or the configs of single brokers.
     is_about_nodes: bool,
+    is_unrated: bool,
 }
 
 impl GroupClass {
-    fn new(kind: Kind, action: Action, risk: Option<RiskCode>) -> Self {
-        Self { kind, action, risk, is_about_nodes: false }
-    }
-
     fn is_high_risk(self) -> bool {
         self.risk.is_some_and(|risk| risk.level() == RiskLevel::High)
     }
 
-    /// Whether every object is named, however many there are. Partitions can be millions, so they
-    /// never are.
+    /// Whether every object is named, however many there are, since it is or may be a high risk.
+    /// Partitions can be millions, so they never are.
     fn names_every_object(self) -> bool {
-        self.is_high_risk() && self.kind != Kind::Partition
+        (self.is_high_risk() || self.is_unrated) && self.kind != Kind::Partition
     }
+}
+
+/// What the objects of a group have in common, besides their class.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum GroupKey {
+    Wording(Wording),
+    Fold(Fold),
+    /// Their class has too many other groups.
+    Rest,
 }
 
 /// Objects with the same change.
@@ -113,6 +129,8 @@ struct Group {
     message: Option<Message>,
     count: u64,
     members: Vec<GroupMember>,
+    /// Set if they differ only in a name, with the names of all of them.
+    fold: Option<(Fold, Vec<Name>)>,
 }
 
 /// An object of a group, or a run of partitions of one topic.
@@ -137,6 +155,8 @@ pub(super) struct SummaryBuilder<'a> {
     describer: Describer<'a>,
     /// Whether the row of a created or deleted topic stands for its partitions.
     has_whole_topics: bool,
+    /// Whether all of its changes are unrated.
+    is_unrated: bool,
     /// The name of the last such topic. Its partitions get rows only for their risks.
     whole_topic: Option<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every
@@ -144,7 +164,7 @@ pub(super) struct SummaryBuilder<'a> {
     reporting_changed_brokers: HashSet<(i32, &'static str)>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
-    group_indexes: HashMap<(GroupClass, Option<Wording>), usize>,
+    group_indexes: HashMap<(GroupClass, GroupKey), usize>,
     group_count_by_class: HashMap<GroupClass, usize>,
 }
 
@@ -153,6 +173,7 @@ impl<'a> SummaryBuilder<'a> {
         Self {
             describer,
             has_whole_topics,
+            is_unrated: false,
             whole_topic: None,
             reporting_changed_brokers: HashSet::new(),
             pending_resize: None,
@@ -160,6 +181,14 @@ impl<'a> SummaryBuilder<'a> {
             group_indexes: HashMap::new(),
             group_count_by_class: HashMap::new(),
         }
+    }
+
+    pub(super) fn for_unrated(self) -> Self {
+        Self { is_unrated: true, ..self }
+    }
+
+    fn class(&self, kind: Kind, action: Action, risk: Option<RiskCode>) -> GroupClass {
+        GroupClass { kind, action, risk, is_about_nodes: false, is_unrated: self.is_unrated }
     }
 
     pub(super) fn add(&mut self, change: &AssessedDifference) {
@@ -179,11 +208,7 @@ impl<'a> SummaryBuilder<'a> {
                 let is_in_both_states = action == Action::Changed;
                 for (risk, message) in self.describer.describe_partition(change, is_in_both_states)
                 {
-                    self.add_to_group(
-                        GroupClass::new(kind, Action::Changed, risk),
-                        message,
-                        change,
-                    );
+                    self.add_to_group(self.class(kind, Action::Changed, risk), message, change);
                 }
                 return;
             }
@@ -193,7 +218,7 @@ impl<'a> SummaryBuilder<'a> {
                 {
                     if self.reporting_changed_brokers.insert((*broker, message)) {
                         self.add_to_group(
-                            GroupClass { kind, action, risk: None, is_about_nodes: true },
+                            GroupClass { is_about_nodes: true, ..self.class(kind, action, None) },
                             Message::text(message),
                             change,
                         );
@@ -208,7 +233,7 @@ impl<'a> SummaryBuilder<'a> {
         }
         self.flush_resize();
         let is_about_nodes = node_id(&difference.id).is_some();
-        let class = GroupClass { kind, action, risk: change.worst_risk(), is_about_nodes };
+        let class = GroupClass { is_about_nodes, ..self.class(kind, action, change.worst_risk()) };
         self.add_to_group(class, Message::text(self.describer.describe(change)), change);
     }
 
@@ -245,25 +270,37 @@ impl<'a> SummaryBuilder<'a> {
         } else if first_change.is_unrated() {
             message += &format!("; {}", describe_both_ratings(&first_change));
         }
-        let class = GroupClass::new(Kind::Topic, action, risk.map(|risk| risk.code));
+        let class = self.class(Kind::Topic, action, risk.map(|risk| risk.code));
         self.add_to_group(class, Message::text(message), &first_change);
     }
 
     fn add_to_group(&mut self, class: GroupClass, message: Message, change: &AssessedDifference) {
-        let mut key = (class, Some(message.wording.clone()));
+        let fold = match &message.wording {
+            Wording::Text(text) => Fold::of(class.kind, change, text, class.names_every_object()),
+            _ => None,
+        };
+        let (fold, name) = fold.unzip();
+        let shared =
+            fold.map_or_else(|| GroupKey::Wording(message.wording.clone()), GroupKey::Fold);
+        let mut key = (class, shared);
         if !self.group_indexes.contains_key(&key) && !class.names_every_object() {
             let groups = self.group_count_by_class.entry(class).or_default();
             *groups += 1;
             if *groups > MAX_GROUPS_PER_CLASS {
-                key.1 = None;
+                key.1 = GroupKey::Rest;
             }
         }
-        let index = *self.group_indexes.entry(key).or_insert_with_key(|(_, wording)| {
+        let index = *self.group_indexes.entry(key).or_insert_with_key(|(_, shared)| {
+            let fold = match shared {
+                GroupKey::Fold(fold) => Some((fold.clone(), Vec::new())),
+                GroupKey::Wording(_) | GroupKey::Rest => None,
+            };
             self.groups.push(Group {
                 class,
-                message: wording.is_some().then(|| message.clone()),
+                message: (*shared != GroupKey::Rest).then(|| message.clone()),
                 count: 0,
                 members: Vec::new(),
+                fold,
             });
             self.groups.len() - 1
         });
@@ -271,6 +308,9 @@ impl<'a> SummaryBuilder<'a> {
         group.count += 1;
         if let Some(merged) = &mut group.message {
             merged.merge(message);
+        }
+        if let Some((_, names)) = &mut group.fold {
+            names.extend(name);
         }
 
         let has_room = group.members.len() < MAX_LISTED || class.names_every_object();
@@ -291,8 +331,8 @@ impl<'a> SummaryBuilder<'a> {
         }
     }
 
-    /// The rows, by risk level and then by kind or user. Those of partitions are ordered by their
-    /// risk, and then by size.
+    /// The rows by risk level. Within one, single changes come before folded ones, each by kind or
+    /// user. The rows of partitions are ordered by their risk, and then by size.
     pub(super) fn finish(mut self) -> Vec<SummaryRow> {
         self.flush_resize();
         // ACLs arrive in the order of their random IDs. If not all get a row, whole users should.
@@ -316,13 +356,14 @@ impl<'a> SummaryBuilder<'a> {
                     .extend(group.members.into_iter().take(MAX_LISTED - rest.members.len()));
             } else {
                 *rest = Some(listed.len());
-                listed.push(Group { message: None, ..group });
+                listed.push(Group { message: None, fold: None, ..group });
             }
         }
 
         let mut rows = Vec::from_iter(listed.into_iter().flat_map(Group::into_rows));
+        let rank = |row: &SummaryRow| (level_rank(row.risk), row.is_folded());
         sort_by(&mut rows, |a, b| {
-            level_rank(a.risk).cmp(&level_rank(b.risk)).then_with(|| a.section().cmp(&b.section()))
+            rank(a).cmp(&rank(b)).then_with(|| a.section().cmp(&b.section()))
         });
         rows
     }
@@ -352,21 +393,20 @@ impl Group {
     }
 
     fn has_row_per_member(&self) -> bool {
-        let is_grouped = self.class.kind == Kind::Partition || self.class.is_about_nodes;
+        let is_grouped =
+            self.class.kind == Kind::Partition || self.class.is_about_nodes || self.fold.is_some();
         self.message.is_some()
             && self.count == self.members.len() as u64
             && (self.count == 1 || !is_grouped)
     }
 
     fn into_rows(self) -> Vec<SummaryRow> {
-        /// A longer subject would push all messages to the right.
-        const MAX_SUBJECT_LEN: usize = 26;
-        let GroupClass { kind, action, risk, is_about_nodes } = self.class;
+        let GroupClass { kind, action, risk, is_unrated, .. } = self.class;
         let message = self.message.as_ref().map(Message::to_string);
         let row = |subject, message, count, sample_changes| SummaryRow {
             action,
             risk,
-            is_unrated: false,
+            is_unrated,
             subject,
             message,
             count,
@@ -384,6 +424,40 @@ impl Group {
             };
             return self.members.into_iter().map(single).collect();
         }
+        let (subject, message) = match &self.fold {
+            Some((fold, names)) => self.describe_fold(fold, names),
+            None => self.describe_members(message),
+        };
+        vec![row(
+            subject,
+            message,
+            self.count,
+            self.members.into_iter().map(|member| member.first_change).collect(),
+        )]
+    }
+
+    /// The subject and the message for objects that differ only in a name.
+    fn describe_fold(&self, fold: &Fold, names: &[Name]) -> (String, String) {
+        // The message of a deleted topic may end in the number of its partitions.
+        let counts_partitions = self.class.action == Action::Removed
+            && self.message.as_ref().is_some_and(|message| {
+                message.to_string().trim_end_matches('s').ends_with(" partition")
+            })
+            && self.class.kind == Kind::Topic;
+        let (pattern, message) = fold.describe(names, if counts_partitions { " each" } else { "" });
+        let (_, plural) = kind_nouns(self.class.kind);
+        let count = Thousands(self.count);
+        match pattern {
+            Some(pattern) => (format!("{count} {plural} {pattern}"), message),
+            None => (format!("{count} {plural}"), message),
+        }
+    }
+
+    /// The subject and the message for nodes, for partitions, and for the rest of a class.
+    fn describe_members(&self, message: Option<String>) -> (String, String) {
+        /// A longer subject would push all messages to the right.
+        const MAX_SUBJECT_LEN: usize = 26;
+        let GroupClass { kind, risk, is_about_nodes, .. } = self.class;
         let (singular, plural) = kind_nouns(kind);
         let names = self.format_member_names();
         let named_subject =
@@ -391,7 +465,7 @@ impl Group {
         let with_names = |message: &str| {
             if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") }
         };
-        let (subject, message) = match message {
+        match message {
             Some(message) if is_about_nodes && named_subject.len() <= MAX_SUBJECT_LEN => {
                 (named_subject, message)
             }
@@ -406,13 +480,7 @@ impl Group {
                 let message = with_names(&format!("{singular} changes{risk}"));
                 (format!("{} more", Thousands(self.count)), message.trim().to_owned())
             }
-        };
-        vec![row(
-            subject,
-            message,
-            self.count,
-            self.members.into_iter().map(|member| member.first_change).collect(),
-        )]
+        }
     }
 
     /// `orders (6), pinned-0 and 12 more`. Empty for objects without names, such as ACLs.
