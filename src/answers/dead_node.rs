@@ -18,3 +18,12 @@ pub(crate) fn find_doubt(cluster: &Cluster, given: &[ServerProperties]) -> Optio
     );
     Some(Caveat::doubt(CaveatCode::DeadNode, summary))
 }
+
+/// Like [`find_doubt`], but only a remark unless the question is a gate.
+pub(crate) fn find_caveat(
+    cluster: &Cluster,
+    given: &[ServerProperties],
+    is_gate: bool,
+) -> Option<Caveat> {
+    Some(Caveat { is_doubt: is_gate, ..find_doubt(cluster, given)? })
+}

@@ -2,13 +2,14 @@
 
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::counted;
+use crate::base::text::{Thousands, counted, shell_quote};
 use crate::diff::Selection;
 use crate::history::rows::{BlindSpots, EventRow, IntervalRow, event_rows};
 use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, Elapsed, EventRanking, HistoryBounds, total_duration,
+    ClusterEvent, ClusterHistory, Coverage, Elapsed, EventRanking, HistoryBounds, ObjectEvent,
+    ObjectHistory, ObjectName, total_duration,
 };
-use crate::image::State;
+use crate::image::{State, TransactionEnd};
 use crate::log::Log;
 use crate::model::Kind;
 use crate::query::table::{MatchCounts, Query, Row};
@@ -21,6 +22,19 @@ pub(crate) struct HistoryQuestion<'a> {
     state: &'a State,
     blind_spots: BlindSpots,
     is_covered: bool,
+}
+
+/// What a history lists if it has no query.
+pub(crate) struct HistoryListing<'a> {
+    pub selection: &'a Selection,
+    /// Whether its rows are intervals, and not events.
+    pub is_of_intervals: bool,
+    /// Whether the intervals follow its events.
+    pub adds_intervals: bool,
+    /// Whether it is saved or handed on, and may be read with any question in mind.
+    pub is_document: bool,
+    /// Whether it includes the events or intervals of this name.
+    pub includes_kind: &'a dyn Fn(&str) -> bool,
 }
 
 /// What a query has found.
@@ -62,25 +76,49 @@ impl<'a> HistoryQuestion<'a> {
         self.state.image().log()
     }
 
-    /// Whether the period has records that no snapshot precedes.
-    pub(crate) fn may_miss_outages(&self) -> bool {
-        self.blind_spots.may_miss_outages()
+    /// The caveats of a history that is listed without a query.
+    pub(crate) fn find_caveats(
+        &self,
+        history: &ClusterHistory,
+        listing: &HistoryListing<'_>,
+    ) -> Vec<Caveat> {
+        let mut caveats = Vec::from_iter(self.find_missed_outages(listing));
+        if listing.is_of_intervals {
+            if !(listing.includes_kind)("unknown") {
+                caveats.extend(self.find_silence(history));
+            }
+            caveats.extend(self.find_possible_refusals());
+        } else if listing.adds_intervals {
+            let refusals = &history.coverage.possible_refusals;
+            let summary = refusals.describe(&refusals.periods);
+            caveats.extend(summary.map(|it| Caveat::doubt(CaveatCode::UnknownConfigs, it)));
+        }
+        caveats
     }
 
-    /// The caveat of such a period. It is a doubt if the selection includes outages.
-    pub(crate) fn find_missed_outages(&self, selection: &Selection) -> Option<Caveat> {
+    /// The caveat of a period with records that no snapshot precedes. Nearly every log has some, so
+    /// only a document has it regardless of the question.
+    fn find_missed_outages(&self, listing: &HistoryListing<'_>) -> Option<Caveat> {
+        if !self.blind_spots.may_miss_outages() {
+            return None;
+        }
+
         // The events of a broker name the outages that it caused.
+        let selection = listing.selection;
         let is_doubt = selection.can_select(Kind::Partition) || selection.can_select(Kind::Broker);
+        let asks_for_outages = if listing.is_of_intervals {
+            self.blind_spots.hidden_intervals().into_iter().any(listing.includes_kind)
+        } else {
+            // Whoever names such a time wants to know all that happened then.
+            self.bounds != HistoryBounds::default()
+        };
         let summary = Coverage::MAY_MISS_OUTAGES.to_owned();
-        self.may_miss_outages().then_some(Caveat {
-            code: CaveatCode::UnknownPast,
-            summary,
-            is_doubt,
-        })
+        let caveat = Caveat { code: CaveatCode::UnknownPast, summary, is_doubt };
+        (listing.is_document || (is_doubt && asks_for_outages)).then_some(caveat)
     }
 
     /// The caveat of a list of some intervals that a silence could add to. A gap has its own.
-    pub(crate) fn find_silence(&self, history: &ClusterHistory) -> Option<Caveat> {
+    fn find_silence(&self, history: &ClusterHistory) -> Option<Caveat> {
         if self.blind_spots.missing_rows(self.query).is_some() {
             return None;
         }
@@ -88,7 +126,7 @@ impl<'a> HistoryQuestion<'a> {
     }
 
     /// The caveat of a list of intervals that an unseen min.insync.replicas could add to.
-    pub(crate) fn find_possible_refusals(&self) -> Option<Caveat> {
+    fn find_possible_refusals(&self) -> Option<Caveat> {
         self.blind_spots.refused_writes(self.query)
     }
 
@@ -162,19 +200,14 @@ impl<'a> HistoryQuestion<'a> {
         total
     }
 
-    /// Unknowns leave the status of a listing alone, since nearly every log begins before its
-    /// oldest snapshot.
-    pub(crate) fn listing(&self) -> Answer {
-        self.with_input_doubts(Answer::shown())
-    }
-
-    /// With `--fail-on-match`. `caveats` are all that the answer states.
-    pub(crate) fn gate(&self, matches: MatchCounts, caveats: &[Caveat]) -> Answer {
-        let answer = Answer::of_check(matches.certain > 0).with_caveats(caveats.iter().cloned());
-        self.with_input_doubts(answer)
-    }
-
-    fn with_input_doubts(&self, answer: Answer) -> Answer {
+    /// `caveats` are all that the answer states. They leave the status of a listing alone, since
+    /// nearly every log begins before its oldest snapshot.
+    pub(crate) fn answer(&self, is_gate: bool, matches: MatchCounts, caveats: &[Caveat]) -> Answer {
+        let answer = if is_gate {
+            Answer::of_check(matches.certain > 0).with_caveats(caveats.iter().cloned())
+        } else {
+            Answer::shown()
+        };
         let mut answer = answer.with_doubts(self.state.doubt());
         if !self.is_covered {
             answer.add_doubt(Doubt::NotCovered);
@@ -197,4 +230,30 @@ pub(crate) fn explain_lack_of_records(
         return None;
     };
     Some(Caveat::doubt(CaveatCode::MissingRecords, summary))
+}
+
+/// A remark on the records of an object that are no events, because they were not applied.
+pub(crate) fn find_unapplied_records(
+    object: &ObjectName,
+    state: &State,
+    bounds: HistoryBounds,
+) -> Option<Caveat> {
+    // Counting them takes another pass.
+    if state.defects().is_empty()
+        && state.transactions().iter().all(|it| matches!(it.end, TransactionEnd::Committed(_)))
+    {
+        return None;
+    }
+
+    let log = state.image().log();
+    let mut count = 0;
+    let add = |event: &ObjectEvent<'_>| count += u64::from(event.kind.is_unapplied());
+    ObjectHistory::new(log, object.selector.clone(), bounds, add).read(log, &());
+    if count == 0 {
+        return None;
+    }
+    let records = counted(Thousands(count), "record was", "records were");
+    let command = format!("kraftlens records PATH {} --changes", shell_quote(&object.text));
+    let summary = format!("{records} not applied normally; see `{command}`");
+    Some(Caveat::remark(CaveatCode::NoEffect, summary))
 }

@@ -15,5 +15,6 @@ pub(crate) mod other_nodes;
 pub(crate) mod partition;
 pub(crate) mod records;
 pub(crate) mod share;
+pub(crate) mod stopped_cluster;
 pub(crate) mod table;
 pub(crate) mod tree;

@@ -1,5 +1,6 @@
 //! The answer to a question about a table: its rows, and the unknowns that could change them.
 
+use super::stopped_cluster::stopped_cluster_note;
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
@@ -84,8 +85,33 @@ pub(crate) fn select_rows(
     rows
 }
 
+/// Whether the totals of a table with this answer are only lower bounds.
+pub(crate) fn may_lack_rows(answer: &Answer) -> bool {
+    [Doubt::Unseen, Doubt::LostRecords, Doubt::UnreadFile].iter().any(|it| answer.has_doubt(*it))
+}
+
+/// Completes the answer for a table that has been sorted, with the `caveats` and `doubts` of its
+/// files. `shows_health` is whether its reader may take a shutdown for an outage.
+pub(crate) fn with_limits_of_input(
+    mut answer: Answer,
+    table: &Table<'_>,
+    shows_health: bool,
+    caveats: &[Caveat],
+    doubts: impl IntoIterator<Item = Doubt>,
+) -> Answer {
+    if shows_health
+        && matches!(table.kind, Kind::Topic | Kind::Partition | Kind::Broker)
+        && let Some(note) = stopped_cluster_note(table.state().image())
+    {
+        let summary = format!("{note}; --at last-healthy shows the state before");
+        answer.add_caveat(Caveat::remark(CaveatCode::ClusterStopped, summary));
+    }
+    let answer = answer.with_caveats(remarks_on_times(table));
+    answer.with_caveats(caveats.iter().cloned()).with_doubts(doubts)
+}
+
 /// Says so if a filter or a sort has compared times that are only bounds.
-pub(crate) fn remarks_on_times(table: &Table<'_>) -> Vec<Caveat> {
+fn remarks_on_times(table: &Table<'_>) -> Vec<Caveat> {
     let mut remarks = Vec::new();
     if table.has_compared_first_record() {
         remarks.push(Caveat::remark(CaveatCode::InexactTimes, FIRST_RECORD_NOTE));
@@ -251,6 +277,7 @@ fn find_remarks(table: &Table<'_>, row_count: usize, question: &TableQuestion<'_
             let unknown = unknown_configs(table, question, shows_table);
             remarks.extend(unknown.or_else(|| bound_of_min_isr(table, question)));
             remarks.extend(differing_topic_configs(table, question));
+            remarks.extend(unknown_stop_verdicts(derived));
         }
         Kind::EffectiveConfig | Kind::ConfigDifference => {
             remarks.extend(refused_thread_count(table.state(), derived.server_properties()));
@@ -277,6 +304,19 @@ fn find_remarks(table: &Table<'_>, row_count: usize, question: &TableQuestion<'_
         remarks.push(Caveat::remark(CaveatCode::NotCompared, UNCOMPARED_KEYS_NOTE));
     }
     remarks
+}
+
+/// Says where to find out why `canStop` is unknown, if that column was asked for.
+fn unknown_stop_verdicts(derived: &DerivedState<'_>) -> Option<Caveat> {
+    let verdicts = derived.stop_verdicts()?;
+    let mut unknown = Vec::from_iter(derived.state().image().cluster().brokers().keys());
+    unknown.retain(|id| !verdicts.contains_key(id));
+    let first = unknown.first()?;
+    let summary = format!(
+        "canStop is unknown for {}; `kraftlens whatif PATH {first}` says why",
+        join_with_noun("broker", &unknown)
+    );
+    Some(Caveat::remark(CaveatCode::UndecidedCondition, summary))
 }
 
 /// Why the table of replicas is incomplete or empty.

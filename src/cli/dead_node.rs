@@ -1,6 +1,6 @@
 //! Finds out whether the latest state was read from a node that is dead.
 
-use crate::answers::dead_node::find_doubt;
+use crate::answers::dead_node::find_caveat;
 use crate::base::caveat::Caveat;
 use crate::cli::context::{Context, InputRequest};
 use crate::evidence::Cluster;
@@ -27,8 +27,7 @@ impl Context {
         let options = options.with_partition_depth(ReadDepth::Listing);
         let evidence = self.catalog(&[path.to_owned()], input).collect_newest(&[], &options);
         let has_log = |cluster: &&Cluster| cluster.nodes.iter().any(|it| it.log.dir() == log.dir());
-        let caveat = find_doubt(evidence.clusters.iter().find(has_log)?, &self.server_properties)?;
-        Some(Caveat { is_doubt: is_gate, ..caveat })
+        find_caveat(evidence.clusters.iter().find(has_log)?, &self.server_properties, is_gate)
     }
 
     /// A quick test that rules out copies and most running nodes, since the full one opens every

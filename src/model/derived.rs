@@ -49,6 +49,8 @@ pub struct DerivedState<'a> {
     /// Of the registered brokers.
     racks: OnceLock<foldhash::HashMap<i32, Option<String>>>,
     users: OnceLock<BTreeMap<Arc<str>, User>>,
+    /// By broker ID. It takes a diagnosis of all nodes' files, so it is supplied from outside.
+    stop_verdicts: OnceLock<BTreeMap<i32, bool>>,
 }
 
 /// A broker's leader and replica counts.
@@ -91,6 +93,7 @@ impl<'a> DerivedState<'a> {
             topic_columns: OnceLock::new(),
             racks: OnceLock::new(),
             users: OnceLock::new(),
+            stop_verdicts: OnceLock::new(),
         }
     }
 
@@ -102,6 +105,16 @@ impl<'a> DerivedState<'a> {
 
     pub(super) fn replicas(&self) -> &'a [Replica] {
         self.replicas
+    }
+
+    /// Supplies whether each broker can be shut down. For those that are left out, it is unknown.
+    pub(crate) fn set_stop_verdicts(&self, verdicts: BTreeMap<i32, bool>) {
+        self.stop_verdicts.get_or_init(|| verdicts);
+    }
+
+    /// `None` until they have been supplied.
+    pub(crate) fn stop_verdicts(&self) -> Option<&BTreeMap<i32, bool>> {
+        self.stop_verdicts.get()
     }
 
     /// Decides whether comparisons of broker configs show secrets. Their values are parts of a

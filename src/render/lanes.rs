@@ -52,13 +52,11 @@ struct LanePeriod {
 pub(crate) struct Lane {
     name: &'static str,
     periods: Vec<LanePeriod>,
-    /// Whether the files may not show all the times at which it was not up.
-    pub(crate) may_miss_outages: bool,
 }
 
 impl Lane {
     pub(crate) fn new(name: &'static str) -> Self {
-        Self { name, periods: Vec::new(), may_miss_outages: false }
+        Self { name, periods: Vec::new() }
     }
 
     /// When any partition was offline or refused writes, in these intervals.
@@ -78,20 +76,14 @@ impl Lane {
         self.periods.is_empty()
     }
 
-    fn to_line(&self, window: TimeWindow) -> StyledLine {
+    fn cells(&self, window: TimeWindow) -> Vec<LaneState> {
         let mut cells = vec![LaneState::Absent; window.column_count];
         for period in &self.periods {
             for column in window.column_range(period.start, period.end).into_iter().flatten() {
                 cells[column] = cells[column].max(period.state);
             }
         }
-
-        let mut spans = vec![label(self.name)];
-        for run in cells.chunk_by(|a, b| a == b) {
-            let (glyph, tone) = run[0].glyph();
-            spans.push((tone, glyph.repeat(run.len())));
-        }
-        StyledLine::from_spans(spans)
+        cells
     }
 }
 
@@ -115,8 +107,27 @@ impl Lanes {
         }
         let spans = vec![label(&window.start_date()), (Some(Tone::Dim), axis)];
         lines.push(StyledLine::from_spans(spans));
-        lines.extend(self.lanes.iter().map(|lane| lane.to_line(window)));
+
+        let mut has_unproven_cell = false;
+        for lane in &self.lanes {
+            let cells = lane.cells(window);
+            has_unproven_cell |= cells.contains(&LaneState::Unproven);
+            lines.push(draw_lane(lane.name, &cells));
+        }
+        if has_unproven_cell {
+            let legend = (Some(Tone::Dim), "? may hide an outage".to_owned());
+            lines.push(StyledLine::from_spans(vec![label(""), legend]));
+        }
     }
+}
+
+fn draw_lane(name: &str, cells: &[LaneState]) -> StyledLine {
+    let mut spans = vec![label(name)];
+    for run in cells.chunk_by(|a, b| a == b) {
+        let (glyph, tone) = run[0].glyph();
+        spans.push((tone, glyph.repeat(run.len())));
+    }
+    StyledLine::from_spans(spans)
 }
 
 fn label(text: &str) -> (Option<Tone>, String) {

@@ -18,14 +18,12 @@ mod wrap;
 pub(crate) use link::Link;
 pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, field_rows};
 pub(crate) use pages::details::fields_page;
-pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{
     describe_last_record, describe_not_checked, log_identity_rows, roles,
 };
 pub(crate) use pages::plan::{
     BACKUP_NOTE, asks_for_backup, fix_rows, loss_on_start_rows, step_rows,
 };
-pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{consequence_row, evidence_rows, partition_filter_for};
 pub(crate) use wrap::{wrap_hanging, wrap_text};
 
@@ -318,13 +316,6 @@ impl Page {
 
     fn lanes(&mut self, lanes: lanes::Lanes) {
         self.blocks.push(Block::Lanes(lanes));
-    }
-
-    /// Adds a line directly below those that the page begins with.
-    pub(crate) fn add_to_first_paragraph(&mut self, text: String, tone: Tone) {
-        let is_line = |block: &&Block| matches!(block, Block::Text(text, _) if !text.is_empty());
-        let end = self.blocks.iter().take_while(is_line).count();
-        self.blocks.insert(end, Block::Text(text, Some(tone)));
     }
 
     /// An empty line, unless nothing is above it.

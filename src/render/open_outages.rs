@@ -4,7 +4,7 @@ use crate::answers::check::open_outages::OpenOutages;
 use crate::base::text::{HumanTime, to_sentence};
 use crate::image::State;
 use crate::model::OLDER_SNAPSHOT_HELP;
-use crate::render::time_axis::format_since;
+use crate::model::nodes::format_since;
 use crate::render::{Link, Page, Row, Tone};
 
 impl OpenOutages {

@@ -3,7 +3,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::{BareTime, DAY_MS, WallTime, wall_clock};
 use crate::history::PointInTime;
-use crate::model::nodes::EventTime;
+use crate::model::nodes::{EventTime, format_event_time};
 use std::ops::RangeInclusive;
 
 /// Columns for the names of the lanes.
@@ -115,28 +115,6 @@ pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
 pub(crate) fn short_event_time(when: EventTime, reference_time: Option<Timestamp>) -> String {
     format_event_time(when, |time| short_time(time, reference_time))
-}
-
-/// `T`, `before T` or `between S and T`, depending on how exactly the time is known.
-pub(crate) fn format_event_time(when: EventTime, format: impl Fn(Timestamp) -> String) -> String {
-    if when.time.0 < 0 {
-        return "unknown".to_owned();
-    }
-
-    let time = format(when.time);
-    match when.after {
-        _ if when.is_exact => time,
-        Some(after) => format!("between {} and {time}", format(after)),
-        None => format!("before {time}"),
-    }
-}
-
-/// `since T`, `since at least T` or `since between S and T`.
-pub(crate) fn format_since(when: EventTime, format: impl Fn(Timestamp) -> String) -> String {
-    if when.time.0 >= 0 && !when.is_exact && when.after.is_none() {
-        return format!("since at least {}", format(when.time));
-    }
-    format!("since {}", format_event_time(when, format))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ mod wording;
 
 pub(crate) use wording::on_nodes;
 
-use crate::base::answer::{Answer, Conclusion, Doubt};
+use crate::base::answer::{Answer, Conclusion, Doubt, Emphasis, Headline};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{HumanTime, counted, to_sentence};
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
@@ -21,7 +21,7 @@ use wording::{describe_answer, describe_doubtful_answer, describe_open_answer, s
 
 /// The rights that a filter selects, and what could add to them or take them away.
 pub(crate) struct AccessReview<'a> {
-    filter: &'a AccessFilter,
+    pub filter: &'a AccessFilter,
     /// The first line.
     pub summary: String,
     /// `None` without an operation, and if it is unknown.
@@ -186,7 +186,25 @@ impl<'a> AccessReview<'a> {
         if self.filter.operation.is_some() && is_open {
             answer.add_doubt(Doubt::Undecided);
         }
-        answer.with_caveats(self.caveats.iter().cloned())
+
+        let answer = answer.with_caveats(self.caveats.iter().cloned());
+        let emphasis = if answer.is_unknown() { Emphasis::Warning } else { Emphasis::Calm };
+        let mut headline = Headline::new(&self.summary, emphasis);
+        let assumptions = self.caveats.iter().filter(|caveat| self.is_assumed_by_yes(caveat));
+        headline.push_all(assumptions.map(|it| it.summary.clone()), Emphasis::Plain);
+        answer.with_headline(headline)
+    }
+
+    /// The gaps and the caveats in words, apart from those that the headline has.
+    pub(crate) fn closing_remarks(&self) -> Vec<String> {
+        let others = self.caveats.iter().filter(|caveat| !self.is_assumed_by_yes(caveat));
+        self.gaps.iter().map(Gap::to_string).chain(others.map(|it| it.summary.clone())).collect()
+    }
+
+    fn is_assumed_by_yes(&self, caveat: &Caveat) -> bool {
+        self.permission == Some(Permission::Yes)
+            && !caveat.is_doubt
+            && matches!(caveat.code, CaveatCode::AssumedConfigs | CaveatCode::AssumedUnchanged)
     }
 
     fn undermine(&mut self, doubt: Doubt, introduction: &str) {

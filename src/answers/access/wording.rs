@@ -95,11 +95,6 @@ pub(super) fn describe_answer(
     }
 }
 
-fn describe_open_question(scope: &Scope, operation: AclOperation) -> String {
-    let who = scope.principal.describe();
-    format!("Unknown whether {who} may {operation} {}", scope.describe_resources_and_hosts())
-}
-
 /// Like [`describe_answer`], if the real cluster may decide otherwise.
 pub(super) fn describe_doubtful_answer(
     authorizer: &Authorizer,
@@ -108,33 +103,44 @@ pub(super) fn describe_doubtful_answer(
     doubt: AuthorizerDoubt<'_>,
 ) -> String {
     let why = describe_reason(authorizer, authorizer.decide(scope, operation).reason, scope);
-    format!("{}. {why}, but {}.", describe_open_question(scope, operation), doubt.to_clause())
+    let who = scope.principal.describe();
+    let what = scope.describe_resources_and_hosts();
+    format!("Unknown whether {who} may {operation} {what}. {why}, but {}.", doubt.to_clause())
 }
 
-/// The same if it depends on settings that were not seen.
+/// The answer with its condition, if it depends on settings that were not seen.
 pub(super) fn describe_open_answer(
     authorizer: &Authorizer,
     scope: &Scope,
     operation: AclOperation,
     unseen: &UnseenConfigs,
 ) -> String {
-    let question = describe_open_question(scope, operation);
+    let who = scope.principal.describe();
+    let what = format!("{operation} {}", scope.describe_resources_and_hosts());
     let decision = authorizer.decide(scope, operation);
-    let why = describe_reason(authorizer, decision.reason, scope);
+    let why = match decision.reason {
+        Reason::NotGranted => format!("No ACL allows {who} to {what}"),
+        reason => describe_reason(authorizer, reason, scope),
+    };
     if decision.is_allowed {
         return format!(
-            "{question}. {why}, but only other nodes than those that decide show that."
+            "{who} may {what} if the nodes that decide have the same settings as the others. {why}."
         );
     }
 
-    let name = |key| if key == AUTHORIZER_KEY { "a disabled authorizer" } else { key };
-    let keys = [AUTHORIZER_KEY, SUPER_USERS_KEY, ALLOW_EVERYONE_KEY].into_iter();
-    let names = Vec::from_iter(keys.filter(|key| unseen.keys().contains(key)).map(name));
-    let others = match names.split_last() {
-        Some((last, first @ [_, ..])) => format!("{} or {last}", first.join(", ")),
-        _ => names.concat(),
+    let mut conditions = vec![
+        (SUPER_USERS_KEY, format!("{who} is a super user")),
+        (ALLOW_EVERYONE_KEY, format!("{ALLOW_EVERYONE_KEY} is true")),
+        (AUTHORIZER_KEY, "the authorizer is off".to_owned()),
+    ];
+    conditions.retain(|(key, _)| unseen.keys().contains(key));
+    let conditions = Vec::from_iter(conditions.into_iter().map(|(_, condition)| condition));
+    let condition = match conditions.split_last() {
+        None => "the nodes' settings allow it".to_owned(),
+        Some((only, [])) => only.clone(),
+        Some((last, others)) => format!("{} or {last}", others.join(", ")),
     };
-    format!("{question}. {why}, but {others} could allow it.")
+    format!("No, unless {condition}. {why}.")
 }
 
 /// The sentence above a list of rights. Without a period, they are those of the state.

@@ -136,6 +136,11 @@ impl ShortForm {
         &self.full
     }
 
+    /// The shortest form from which a reader can still tell every item.
+    pub(crate) fn with_every_item(&self) -> &str {
+        if self.hides_items { &self.full } else { &self.short }
+    }
+
     /// The part by itself.
     pub(crate) fn text(&self, detail: Detail) -> String {
         match (detail, self.hides_items) {

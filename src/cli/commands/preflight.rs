@@ -1,7 +1,7 @@
 //! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
 
 use super::check::premises::CheckedCluster;
-use crate::answers::maintenance::review_request;
+use crate::answers::maintenance::request::RequestReview;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::max_age::MaxAgeArg;
 use crate::cli::args::server_properties::{Voters, parse_voters};
@@ -16,10 +16,10 @@ use crate::plan::upgrade::Preflight;
 use crate::predict::upgrade::{
     ClusterOverrides, KafkaVariant, Request, RetirementKind, UpgradeType, VoterSource,
 };
-use crate::render;
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::render::pages::maintenance::preflight::preflight_page;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -159,9 +159,9 @@ pub(crate) fn run(args: &PreflightArgs, ctx: &Context, console: &mut Console<'_>
         KafkaVariantArg::Stock => KafkaVariant::Stock,
         KafkaVariantArg::Patched => KafkaVariant::Patched,
     });
-    let (preflight, answer) =
-        review_request(&request, overrides, variant, &checked.assessment, premises);
-    let answer = checked.with_doubts_of_files(answer);
+    let review = RequestReview::new(&request, overrides, variant, checked.basis());
+    let preflight = &review.preflight;
+    let answer = &review.step.answer;
 
     if args.format != RowFormat::Text {
         checked.warn_of_existing_error(ctx);
@@ -170,21 +170,18 @@ pub(crate) fn run(args: &PreflightArgs, ctx: &Context, console: &mut Console<'_>
         RowFormat::Json => {
             let caveats = Caveats { others: answer.caveats(), ..checked.caveats.as_caveats() };
             let envelope = Envelope::new(state, caveats);
-            json::print(&Document { envelope, preflight: &preflight, premises }, console.out)?;
+            json::print(&Document { envelope, preflight, premises }, console.out)?;
         }
-        RowFormat::Text => {
-            let page = render::preflight_page(&preflight, args.verbose);
-            console.show(&checked.finish_page(page, None, &answer))?;
-        }
+        RowFormat::Text => console.show(&preflight_page(&review, args.verbose))?,
         RowFormat::Jsonl | RowFormat::Csv => {
-            checked.note_why_not_clear(&answer, ctx);
+            checked.note_why_not_clear(answer, ctx);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             let mut blockers =
                 preflight.variant_verdicts.iter().flat_map(|answer| &answer.blockers);
             blockers.try_for_each(|row| writer.write(row, console.out))?;
         }
     }
-    Ok(answer)
+    Ok(review.step.answer)
 }
 
 fn check_is_apache_kafka(image: &Image) -> std::result::Result<(), Failure> {

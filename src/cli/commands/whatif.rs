@@ -1,7 +1,8 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
 use super::check::premises::CheckedCluster;
-use crate::answers::maintenance::OutageReview;
+use crate::answers::maintenance::outage::OutageReview;
+use crate::answers::maintenance::outage_wording::describe_shutdown;
 use crate::base::text::{Escaped, HumanTime};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::max_age::MaxAgeArg;
@@ -16,7 +17,7 @@ use crate::predict::outage::{Component, Impact, Outage};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
-use crate::render::pages::whatif::{describe_shutdown, each_outage_page, outage_page};
+use crate::render::pages::maintenance::whatif::whatif_page;
 use clap::Args;
 use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
@@ -33,7 +34,7 @@ use std::path::PathBuf;
 /// acks=all, if the quorum would lose its majority, or if a node could be cut off from it; without
 /// a PART, if that is so for any one broker. Exits with 2 if that depends on a file that was not
 /// passed, such as a broker's server.properties. If the cluster was shut down, its state before the
-/// shutdown is used.
+/// shutdown is used. For a table, use `kraftlens list PATH brokers --columns id,canStop`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -166,12 +167,13 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
     let image = state.image();
     let review = match &args.parts {
         Some(Components(parts)) => {
-            OutageReview::of_parts(parts, assessment, premises).map_err(usage_error)?
+            OutageReview::of_parts(parts, checked.basis()).map_err(usage_error)?
         }
-        None => OutageReview::of_each_broker(assessment, premises),
+        None => OutageReview::of_each_broker(checked.basis()),
     };
     let outages = &review.outages;
-    let answer = checked.with_doubts_of_files(review.answer(assessment, premises));
+    let step = review.answer();
+    let answer = &step.answer;
 
     if args.format != RowFormat::Text {
         checked.warn_of_existing_error(ctx);
@@ -179,19 +181,14 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
     match args.format {
         RowFormat::Text => {
             let paths = std::slice::from_ref(&args.path);
-            let page = match review.brokers_and_racks() {
-                Some((brokers, racks)) => each_outage_page(brokers, racks, |part| {
-                    ctx.suggested_command(&["whatif"], paths, &[part])
-                }),
-                None => outage_page(&outages[0]),
-            };
             let time = image.provenance().time;
             let mut basis = describe_shutdown(premises);
             if basis.is_none() && time.0 > 0 {
                 basis = Some(format!("This is based on the state at {}.", HumanTime(time)));
                 ctx.omit_requested_time();
             }
-            console.show(&checked.finish_page(page, basis, &answer))?;
+            let command = |part: &str| ctx.suggested_command(&["whatif"], paths, &[part]);
+            console.show(&whatif_page(&review, &step, basis, command))?;
         }
         RowFormat::Json => {
             let caveats = Caveats { others: answer.caveats(), ..checked.caveats.as_caveats() };
@@ -202,13 +199,13 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
             json::print(&Document { envelope, shutdown, answers, premises }, console.out)?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
-            checked.note_why_not_clear(&answer, ctx);
+            checked.note_why_not_clear(answer, ctx);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             outages.iter().flat_map(rows).try_for_each(|row| writer.write(&row, console.out))?;
         }
     }
 
-    Ok(answer)
+    Ok(step.answer)
 }
 
 #[cfg(test)]

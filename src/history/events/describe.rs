@@ -433,8 +433,8 @@ impl PartitionEffects {
         offline.into_iter().chain(refused).collect()
     }
 
-    /// `orders-0 goes offline for 6m`. If the effect lasts until the log ends, as its `cause` does,
-    /// that time is not repeated.
+    /// `orders-0 goes offline for 6m`. If the effect has lasted for any partition as long as its
+    /// `cause`, which is not over, that time is not repeated.
     fn describe_effect(
         &self,
         effect: Effect,
@@ -449,7 +449,7 @@ impl PartitionEffects {
 
         let is_implied = match (self.durations(effect), cause.and_then(|it| it.duration)) {
             (Some(durations), Some(cause)) if cause.is_ongoing => {
-                durations.merge(cause.into()).are_alike
+                Durations::from(durations.longest).merge(cause.into()).are_alike
             }
             _ => false,
         };

@@ -67,6 +67,15 @@ impl BlindSpots {
         !self.rewound.is_empty()
     }
 
+    /// The names of the intervals that may be missing in such a period.
+    pub(crate) fn hidden_intervals(&self) -> Vec<&'static str> {
+        let mut hidden = Vec::from(PARTITION_INTERVALS);
+        if self.has_unknown_brokers {
+            hidden.extend(BrokerPhase::ALL.map(BrokerPhase::name));
+        }
+        hidden
+    }
+
     /// Tells the rows of events, which are in log order, what is uncertain about them.
     pub(crate) fn mark(&self, rows: &mut [EventRow<'_>]) {
         let mut unregistered = HashSet::new();
@@ -167,10 +176,7 @@ impl BlindSpots {
             return Some(doubt);
         }
 
-        let mut hidden = Vec::from(PARTITION_INTERVALS);
-        if self.has_unknown_brokers {
-            hidden.extend(BrokerPhase::ALL.map(BrokerPhase::name));
-        }
+        let hidden = self.hidden_intervals();
         if self.rewound.iter().any(|part| MissingRow::may_match(query, part, Some(&hidden))) {
             return Some(Caveat::doubt(CaveatCode::UnknownPast, Coverage::MAY_MISS_OUTAGES));
         }

@@ -156,6 +156,9 @@ enum Getter {
 }
 
 impl Field {
+    /// The name of the column that needs [`DerivedState::set_stop_verdicts`].
+    pub(crate) const CAN_STOP: &str = "canStop";
+
     pub(crate) const fn new(
         name: &'static str,
         value_type: FieldType,

@@ -1,5 +1,6 @@
 //! Fields of brokers and controllers.
 
+use super::topics::{any_if_unknown, put_if_known};
 use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
@@ -132,8 +133,11 @@ pub(super) static BROKER: &[Field] = &[
         }),
 ];
 
-pub(super) static BROKER_EXTRAS: &[Field] =
-    &[Field::new("overrides", T::Texts, "", "the keys of the dynamic configs that are set for it")
+pub(super) static BROKER_EXTRAS: &[Field] = &[
+    Field::flag(Field::CAN_STOP, "`whatif ID` passes for it; false if it is down, null if unknown")
+        .estimated_by(|_, o, d| any_if_unknown(can_stop(o, d)))
+        .derive_from_state(|o, d, to| put_if_known(can_stop(o, d), to)),
+    Field::new("overrides", T::Texts, "", "the keys of the dynamic configs that are set for it")
         .derive_from_state(|o, d, to| {
             let name = broker(o).map(|broker| broker.id.to_string());
             let mut all = d.state().image().configs().for_brokers();
@@ -141,7 +145,12 @@ pub(super) static BROKER_EXTRAS: &[Field] =
             to.put_all(
                 configs.into_iter().flat_map(|(_, configs)| configs.keys()).map(|key| &**key),
             );
-        })];
+        }),
+];
+
+fn can_stop(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<bool> {
+    derived.stop_verdicts()?.get(&broker(object)?.id).copied()
+}
 
 pub(super) static CONTROLLER: &[Field] = &[
     Field::number("id", "controller ID", "its node.id")

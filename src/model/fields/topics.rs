@@ -370,14 +370,14 @@ fn at_min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<boo
 }
 
 #[inline(always)]
-fn put_if_known(value: Option<impl WriteValue>, to: &mut dyn ValueSink) {
+pub(super) fn put_if_known(value: Option<impl WriteValue>, to: &mut dyn ValueSink) {
     match value {
         Some(value) => to.put(value),
         None => to.guess(&Value::Unknown),
     }
 }
 
-fn any_if_unknown<V>(value: Option<V>) -> Option<PossibleValues> {
+pub(super) fn any_if_unknown<V>(value: Option<V>) -> Option<PossibleValues> {
     value.is_none().then_some(PossibleValues::Any)
 }
 

@@ -20,6 +20,8 @@ pub(crate) use controllers::unregistered_voters;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::EventTime;
 pub use node_history::{ControllerEvent, NodeHistory};
-pub(crate) use node_history::{DeletedDefault, max_metadata_version};
+pub(crate) use node_history::{
+    DeletedDefault, format_event_time, format_since, max_metadata_version,
+};
 pub(crate) use releases::{possible_releases, registered_max_level};
 pub use role::NodeRole;

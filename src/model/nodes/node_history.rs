@@ -64,6 +64,28 @@ impl fmt::Display for EventTime {
     }
 }
 
+/// `T`, `before T` or `between S and T`, depending on how exactly the time is known.
+pub(crate) fn format_event_time(when: EventTime, format: impl Fn(Timestamp) -> String) -> String {
+    if when.time.0 < 0 {
+        return "unknown".to_owned();
+    }
+
+    let time = format(when.time);
+    match when.after {
+        _ if when.is_exact => time,
+        Some(after) => format!("between {} and {time}", format(after)),
+        None => format!("before {time}"),
+    }
+}
+
+/// `since T`, `since at least T` or `since between S and T`.
+pub(crate) fn format_since(when: EventTime, format: impl Fn(Timestamp) -> String) -> String {
+    if when.time.0 >= 0 && !when.is_exact && when.after.is_none() {
+        return format!("since at least {}", format(when.time));
+    }
+    format!("since {}", format_event_time(when, format))
+}
+
 named! {
     /// A change in a controller's registration or role.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -368,7 +368,7 @@ impl Partial<'_> {
         derived: Option<&DerivedState<'_>>,
     ) -> Option<Value> {
         let needed = match field.name {
-            "epoch" => FieldSet::NONE,
+            "epoch" | Field::CAN_STOP => FieldSet::NONE,
             "fenced" => FieldSet::FENCED,
             "inControlledShutdown" => FieldSet::SHUTDOWN,
             "state" | "since" => FieldSet::PHASE,

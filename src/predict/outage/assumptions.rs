@@ -48,6 +48,9 @@ impl OutageAssumptions {
 pub(crate) struct PossibleHarm {
     /// Each harm with its condition, as a clause.
     pub clauses: Vec<String>,
+    /// What must hold for none of them to occur, beside the [`OutageAssumptions`]. Each is a clause
+    /// that names no node. Those of racks and directories are left out.
+    pub other_conditions: BTreeSet<String>,
     /// The configs that they depend on.
     pub(super) unseen: UnseenConfigs,
     /// What else they depend on, and what settles that.
@@ -68,6 +71,7 @@ impl PossibleHarm {
 
     pub(super) fn merge(&mut self, other: Self) {
         self.clauses.extend(other.clauses);
+        self.other_conditions.extend(other.other_conditions);
         self.unseen.merge(&other.unseen);
         for doubt in other.others {
             self.add_doubt(doubt.code, doubt.summary);

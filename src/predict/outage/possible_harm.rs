@@ -54,6 +54,7 @@ impl Outage<'_> {
 
         if let count @ 1.. = self.harmed_if_unclean {
             let _ = self.cluster.unclean_policy.by_default().open_all(&mut harm.unseen);
+            harm.other_conditions.insert("the controllers allow no unclean elections".into());
             harm.clauses.push(format!(
                 "{} would lose the next leader if the controllers allow unclean elections",
                 counted(Thousands(count), "offline partition", "offline partitions")
@@ -65,6 +66,7 @@ impl Outage<'_> {
         if self.quorum.needs_possible_brokers() {
             let ids = &self.quorum.possible_brokers;
             self.open_on_each(ROLES, ids, harm);
+            harm.other_conditions.insert("every voter is a controller".into());
             harm.clauses.push(format!(
                 "the controllers would lose their majority if {} {}",
                 join_with_noun("voter", ids),
@@ -76,6 +78,7 @@ impl Outage<'_> {
         brokers.retain(|broker| self.cluster.routes.may_bootstrap_from_any(*broker));
         if !brokers.is_empty() {
             self.open_on_each(BOOTSTRAP_SERVERS, &brokers, harm);
+            harm.other_conditions.insert(format!("{BOOTSTRAP_SERVERS_KEY} lists every voter"));
             harm.clauses.push(format!(
                 "{} could be cut off from the quorum if {BOOTSTRAP_SERVERS_KEY} lists no other \
                  voter",

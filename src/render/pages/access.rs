@@ -1,10 +1,32 @@
 //! Who may do what, as `access`, the report and the browser show it.
 
-use crate::answers::access::on_nodes;
+use crate::answers::access::{AccessReview, on_nodes};
+use crate::base::answer::Answer;
 use crate::base::ids::Timestamp;
-use crate::base::text::truncate_end;
+use crate::base::text::{HumanTime, truncate_end};
+use crate::image::Image;
 use crate::model::access::{AccessFilter, Principal, Reason, Right};
-use crate::render::time_axis::format_event_time;
+use crate::model::nodes::format_event_time;
+use crate::render::{Page, TextTable, Tone, describe_last_record};
+
+pub(crate) fn access_page(review: &AccessReview<'_>, answer: &Answer, image: &Image) -> Page {
+    let mut page = Page::default();
+    page.add_headline(answer.headline());
+    if !review.rights.is_empty() {
+        page.blank_line();
+        let cells = rights_table(&review.rights, |time| HumanTime(time).to_string());
+        let mut table = TextTable::new(cells);
+        table.optional_columns = optional_rights_columns(&review.rights, review.filter);
+        page.table(table);
+    }
+
+    page.blank_line();
+    for remark in review.closing_remarks() {
+        page.line(remark, None);
+    }
+    page.optional_line(describe_last_record(image), Some(Tone::Dim));
+    page
+}
 
 /// Rights as the cells of a table, the head first. It has the column `until` if any right ended.
 pub(crate) fn rights_table(
@@ -41,10 +63,7 @@ pub(crate) fn rights_table(
 
 /// The columns of [`rights_table`] that a narrow terminal can do without, the least important
 /// first. What the question names is in the sentence above the table.
-pub(crate) fn optional_rights_columns(
-    rights: &[Right<'_>],
-    filter: &AccessFilter,
-) -> Vec<&'static str> {
+fn optional_rights_columns(rights: &[Right<'_>], filter: &AccessFilter) -> Vec<&'static str> {
     let asked = &filter.scope;
     let mut columns = Vec::new();
     let has_asked_resource = |right: &Right<'_>| {

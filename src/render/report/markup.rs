@@ -1,6 +1,7 @@
 //! Pages, rows and tables as HTML.
 
 use super::ratings::Ratings;
+use crate::answers::stopped_cluster::stopped_cluster_note;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{
@@ -14,7 +15,7 @@ use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
 use crate::render::formats::fit::is_name_column;
 use crate::render::subject::{Mark, ProblemMarks, Subject};
-use crate::render::{Block, Page, Row, Tone, stopped_cluster_note};
+use crate::render::{Block, Page, Row, Tone};
 use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::cmp::Reverse;

@@ -4,6 +4,7 @@ use super::markup::{
     MAX_ROWS, name_to_html, prose_to_html, rows_to_html, severity_class, shortened_list_note,
     table, text_to_html, truncation_note,
 };
+use crate::answers::stopped_cluster::stopped_cluster_note;
 use crate::base::problem::{Problem, Severity};
 use crate::base::text::{Thousands, counted, escape_keeping_shell_quotes, to_sentence};
 use crate::image::{Partition, Topic};
@@ -11,7 +12,7 @@ use crate::model::{DerivedState, Id, Kind, Value};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::render::pages::plan::{BACKUP_NOTE, asks_for_backup, marked_step_rows};
 use crate::render::pages::problem::CauseCard;
-use crate::render::{Row, loss_on_start_rows, partition_filter_for, stopped_cluster_note};
+use crate::render::{Row, loss_on_start_rows, partition_filter_for};
 use maud::{Markup, html};
 
 /// Nobody reads this many, but people search the page for the topics that they own.

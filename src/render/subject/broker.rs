@@ -2,6 +2,7 @@
 
 use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
+use crate::answers::maintenance::outage_wording::{describe_impact, describe_shutdown};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
@@ -14,7 +15,7 @@ use crate::model::{DerivedState, Id, Object, ObjectData, Value};
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage};
 use crate::render::lanes::{Lane, LaneState};
-use crate::render::pages::whatif::{describe_impact, describe_shutdown, outage_summary_rows};
+use crate::render::pages::maintenance::whatif::outage_summary_rows;
 use crate::render::{Link, Page, Row, RowValue, Tone};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -390,7 +391,6 @@ fn describe_share(count: u64, median: u64, max: u64) -> String {
 
 fn uptime_lane(broker: i32, history: &ClusterHistory) -> Lane {
     let mut lane = Lane::new("up");
-    lane.may_miss_outages = history.coverage.may_miss_outages;
     for (id, start, end) in history.unknown_phases() {
         if id == broker {
             lane.add(LaneState::Unproven, start, end);

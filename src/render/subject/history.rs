@@ -2,9 +2,9 @@
 
 use super::{PageBuilder, Subject};
 use crate::base::ids::Uuid;
-use crate::base::text::{HumanTime, Thousands, counted, to_sentence};
+use crate::base::text::{HumanTime, Thousands, counted};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Focus, HistoryBounds, HistoryIndex,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Focus, HistoryBounds, HistoryIndex,
     HistoryOptions, IntervalKind, PointInTime,
 };
 use crate::image::{Image, Progress, State};
@@ -171,11 +171,7 @@ impl<'a> PageBuilder<'_, 'a> {
             }
         }
         if !lanes.is_empty() {
-            let may_miss_outages = lanes.iter().any(|lane| lane.may_miss_outages);
             body.lanes(Lanes { range, lanes });
-            if may_miss_outages {
-                body.note(to_sentence(Coverage::MAY_MISS_OUTAGES));
-            }
         }
 
         let rows = self.event_rows(&history.events);
@@ -231,7 +227,6 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut writable = Lane::writable(&history.intervals);
         let mut in_sync = Lane::new("all in sync");
-        in_sync.may_miss_outages = history.coverage.may_miss_outages;
         // An unbroken lane would promise that no write was ever refused.
         if !writable.is_empty() || !history.coverage.may_miss_outages {
             add_period(&mut writable, created, None, &history);

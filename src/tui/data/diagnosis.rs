@@ -4,6 +4,9 @@
 use super::context::Context;
 use crate::answers::check::open_outages::OpenOutages;
 use crate::answers::check::{ClusterSummary, Standing};
+use crate::answers::dead_node::find_doubt;
+use crate::answers::maintenance::StepBasis;
+use crate::answers::maintenance::outage::judge_stops;
 use crate::base::problem::{Problems, Severity, Subjects};
 use crate::base::text::{Thousands, capitalize, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
@@ -19,7 +22,7 @@ use crate::render::{
 };
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The most rows that one problem marks.
@@ -183,6 +186,39 @@ pub(crate) fn list_affected_objects(
         None => Some(problem.subjects),
     });
     Some(objects.unwrap_or_default())
+}
+
+/// The column `canStop`. None if canceled.
+pub(crate) fn find_stop_verdicts(
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<BTreeMap<i32, bool>> {
+    let image = ctx.state.image();
+    if !ctx.knows(Needs::Health) {
+        return Some(judge_stops(image, None));
+    }
+    ask_about_step(ctx, progress, |basis| Some(judge_stops(image, Some(basis))))
+}
+
+/// Diagnoses the state again, as `whatif` and `preflight` do. None if canceled.
+pub(crate) fn ask_about_step<T>(
+    ctx: &Context,
+    progress: &TaskProgress,
+    ask: impl FnOnce(StepBasis<'_>) -> Option<T>,
+) -> Option<T> {
+    let assessment = assess_moment(DiagnoseOptions::default(), ctx, progress)?;
+    let files = &ctx.input.server_properties;
+    let position = &ctx.log_position;
+    let at = if position.is_end { None } else { Some(Moment::Offset(position.offset)) };
+    let dead_node = if position.is_end { find_doubt(&assessment.cluster, files) } else { None };
+    let basis = StepBasis {
+        assessment: &assessment,
+        premises: &Premises::new(&assessment, files),
+        file_caveats: dead_node.as_slice(),
+        file_doubt: ctx.input.find_doubts(ctx.state.image().log(), at).doubt(),
+        audit_command: "kraftlens audit",
+    };
+    ask(basis)
 }
 
 /// The evidence of the cause with this index, in which each count leads to a list.

@@ -1,5 +1,6 @@
 //! Opens the files that are browsed.
 
+use crate::answers::input::{InputDoubts, of_unread_files};
 use crate::base::error::Error;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
@@ -216,6 +217,14 @@ impl Inputs {
             findings.contradictions.extend(catalog.find_unseen_reset(cluster));
         }
         findings
+    }
+
+    /// What would keep any check of `log` from passing, at the end of the log or `at` a moment.
+    pub(super) fn find_doubts(&self, log: &Log, at: Option<Moment>) -> InputDoubts {
+        let Some(catalog) = &self.catalog else { return InputDoubts::default() };
+        let found = catalog.contradictions(log, at.is_some());
+        let unread = of_unread_files(catalog, true);
+        InputDoubts::new(found, &unread, log, HistoryBounds::of_state(at), &|_| true)
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only

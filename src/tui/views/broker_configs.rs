@@ -20,14 +20,14 @@ use crate::model::effective_configs::{
     BrokerConfigs, ConfigLink, ConfigSource, ConfigValue, KeyComparison, NOT_READ, Setting,
     setting_name, synonyms_of,
 };
-use crate::model::nodes::{EventTime, NodeHistory};
+use crate::model::nodes::{EventTime, NodeHistory, format_since};
 use crate::model::{Id, Kind};
 use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::config_grid::{
     ConfigCell, ConfigGrid, ConfigRow, MAX_GRID_WIDTH, format_id_ranges,
 };
-use crate::render::time_axis::{format_since, short_event_time, short_time};
+use crate::render::time_axis::{short_event_time, short_time};
 use crate::render::{self, Page, RowValue, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::{CopyItem, config_items};

@@ -4,19 +4,22 @@
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
 use super::table::TableView;
+use crate::answers::maintenance::request::RequestReview;
+use crate::answers::maintenance::{Obstacle, StepBasis};
+use crate::base::answer::Emphasis;
 use crate::image::Needs;
 use crate::image::Progress as _;
 use crate::kafka::levels;
-use crate::plan::upgrade::{Preflight, preflight};
-use crate::predict::upgrade::{
-    self, BlockingNode, ClusterOverrides, KafkaVariant, Request, UpgradeType,
-};
+use crate::kafka::releases::Release;
+use crate::model;
+use crate::predict::upgrade::{ClusterOverrides, Request, UpgradeType};
 use crate::query::tree::{Node, metadata_version_name};
+use crate::render::pages::maintenance::preflight::preflight_page;
 use crate::tui::data::context::Context;
+use crate::tui::data::diagnosis::ask_about_step;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
-use crate::{model, render};
 
 pub(super) fn open() -> Box<dyn View> {
     let columns = vec![
@@ -44,53 +47,51 @@ fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     };
     let later: Vec<_> =
         levels::latest_level_by_release().filter(|(_, level)| *level > now).collect();
-    progress.set_total(later.len());
-    let files = &ctx.input.server_properties;
-    let overrides = ClusterOverrides::from_files(tree.state().image(), files).unwrap_or_default();
-    for (release, level) in later {
-        let Some(known) = levels::level(level) else {
-            continue;
-        };
-        let request = Request::for_release(known, UpgradeType::Upgrade);
-        let variants = [KafkaVariant::Stock, KafkaVariant::Patched];
-        let state = tree.state();
-        let result = preflight(state, &[state.image()], &request, &overrides, &variants, files);
-        let (status, verdict) = summarize_verdicts(&result);
-        let details = render::preflight_page(&result, false);
-        let title = format!("upgrade to {release}");
-        rows.push(
-            ListRow::new(status, [&*title, &metadata_version_name(level), &verdict])
-                .with_details(title, details, None),
-        );
-        progress.advance(1).then_some(())?;
+    if !later.is_empty() {
+        rows.extend(ask_about_step(ctx, progress, |basis| {
+            upgrade_rows(&later, basis, ctx, progress)
+        })?);
     }
     Some(rows)
 }
 
-/// Whether both stock and patched Kafka would accept the upgrade, or else which would refuse it.
-fn summarize_verdicts(result: &Preflight) -> (Status, String) {
-    if let Some(release) = result.unconfirmed_controller_release {
-        return (Status::Warning, format!("needs Kafka {release} on the controllers"));
+/// The answer of `preflight` for each release with its metadata.version. None if canceled.
+fn upgrade_rows(
+    releases: &[(Release, i16)],
+    basis: StepBasis<'_>,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Vec<ListRow>> {
+    let StepBasis { assessment, premises, .. } = basis;
+    let lacks_state = !assessment.diagnosis.situation.has_cluster_state();
+    if Obstacle::find(assessment, premises, lacks_state).is_some() {
+        let cells = ["upgrades", "", "no prediction is possible; see Problems"];
+        return Some(vec![ListRow::new(Status::Warning, cells)]);
     }
-    let Some(deciding) = result.deciding_verdict() else {
-        return (Status::Plain, String::new());
+
+    let files = &premises.server_properties;
+    let overrides = ClusterOverrides {
+        is_past_state: !ctx.log_position.is_end,
+        ..ClusterOverrides::from_files(ctx.state.image(), files).unwrap_or_default()
     };
-    if deciding.accepted {
-        let is_conditional = deciding.verdicts.iter().any(|verdict| !verdict.conditions.is_empty());
-        return (
-            Status::Good,
-            if is_conditional { "conditionally possible" } else { "possible" }.to_owned(),
-        );
+    let mut rows = Vec::new();
+    progress.set_total(releases.len());
+    for &(release, level) in releases {
+        let Some(known) = levels::level(level) else { continue };
+        let request = Request::for_release(known, UpgradeType::Upgrade);
+        let review = RequestReview::new(&request, overrides.clone(), None, basis);
+        let (emphasis, verdict) = review.summarize();
+        let status = match emphasis {
+            Emphasis::Plain => Status::Plain,
+            Emphasis::Calm => Status::Good,
+            Emphasis::Warning => Status::Warning,
+            Emphasis::Error => Status::Error,
+        };
+
+        let title = format!("upgrade to {release}");
+        let row = ListRow::new(status, [&*title, &metadata_version_name(level), &verdict]);
+        rows.push(row.with_details(title, preflight_page(&review, false), None));
+        progress.advance(1).then_some(())?;
     }
-    let nodes: Vec<BlockingNode> = deciding.blockers.iter().map(|blocker| blocker.node).collect();
-    let message = if nodes.is_empty() {
-        "refused".to_owned()
-    } else {
-        format!("blocked by {}", upgrade::format_nodes(nodes))
-    };
-    if result.only_accepting_variant().is_some() {
-        (Status::Warning, format!("{message} on {}", deciding.variant.label()))
-    } else {
-        (Status::Error, message)
-    }
+    Some(rows)
 }

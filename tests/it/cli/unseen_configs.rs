@@ -114,7 +114,7 @@ fn the_higher_min_isr_counts_if_a_broker_runs_with_another_than_its_file_has() {
 fn an_outage_takes_no_min_isr_from_the_file_of_another_broker() {
     let folder = Folder::new("guessed");
     let line = "whatif @/before 12 --server-properties @/files/broker-12.properties";
-    folder.expect(line, 2, "Unknown: without node 12, 2 partitions");
+    folder.expect(line, 2, "Without node 12, 2 partitions");
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn four_replicas_may_have_a_min_isr_of_three() {
 fn a_rack_may_hold_the_quorum() {
     let folder = Folder::new("controllers-in-a-rack");
     let line = "whatif @/node-1 rack:a";
-    let (text, _) = folder.expect(line, 2, "Unknown: without rack a, the quorum would lose");
+    let (text, _) = folder.expect(line, 2, "Without rack a, the quorum would lose");
     assert!(text.out.contains("rack:a,controller:1"), "{}", text.out);
     let lost = "Without rack a, the controllers would lose their majority";
     folder.expect(&format!("{line} {FILES}"), 1, lost);

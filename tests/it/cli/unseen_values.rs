@@ -67,21 +67,22 @@ pub(super) fn has_doubt(answer: &Value) -> bool {
 fn a_denial_needs_the_settings_of_every_node_that_decides() {
     let folder = Folder::new("guessed");
     let eve = "access @/before User:eve topic:clicks --operation write";
-    let (text, json) = folder.expect(eve, 2, "Unknown whether User:eve may WRITE topic clicks.");
-    assert!(text.out.contains("No ACL allows it") && text.out.contains("--server-properties"));
+    let (text, json) = folder.expect(eve, 2, "No, unless User:eve is a super user");
+    assert!(text.out.contains("No ACL allows User:eve to WRITE topic clicks."));
+    assert!(text.out.contains("--server-properties"));
     assert!(json["answer"].is_null() && has_doubt(&json));
     folder.expect(&format!("{eve} {FILES}"), 0, "Yes");
 
     // Its ACLs close a topic to everybody else, except to the super users.
     let eve = "access @/before User:eve topic:ledger --operation read";
-    let (_, json) = folder.expect(eve, 2, "Unknown");
+    let (_, json) = folder.expect(eve, 2, "No, unless");
     assert!(!json["summary"].as_str().unwrap().contains("allow.everyone"), "{json}");
     folder.expect(&format!("{eve} {FILES}"), 1, "No");
     for file in ["controller-1", "broker-11"] {
         folder.expect(
             &format!("{eve} --server-properties @/files/{file}.properties"),
             2,
-            "Unknown",
+            "No, unless",
         );
     }
 
@@ -106,10 +107,10 @@ fn an_excerpt_says_nothing_about_the_settings_that_it_lacks() {
         "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
     write_excerpts("num.io.threads=8");
-    folder.expect(&eve, 2, "Unknown");
+    folder.expect(&eve, 2, "No, unless");
     folder.expect(&format!("audit @/before --only unenforced-acls {excerpts}"), 2, "Cannot tell");
     write_excerpts(authorizer);
-    folder.expect(&eve, 2, "Unknown");
+    folder.expect(&eve, 2, "No, unless");
 
     write_excerpts(&format!("{authorizer}\nsuper.users=User:ops"));
     folder.expect(&eve, 1, "No");
@@ -134,7 +135,11 @@ fn an_empty_folder_is_an_error_only_in_place_of_all_files() {
 fn a_super_user_of_the_controller_proves_nothing_about_the_brokers() {
     let folder = Folder::new("guessed");
     let ops = "access @/before User:ops topic:ledger --operation read --server-properties @/files";
-    folder.expect(&format!("{ops}/controller-1.properties"), 2, "Unknown");
+    folder.expect(
+        &format!("{ops}/controller-1.properties"),
+        2,
+        "User:ops may READ topic ledger if",
+    );
     folder.expect(&format!("{ops}/broker-11.properties"), 0, "Yes");
 }
 
@@ -173,8 +178,7 @@ fn an_answer_about_every_group_names_those_that_a_star_misses() {
 #[test]
 fn whatif_cannot_tell_where_a_min_isr_of_two_would_stop_writes() {
     let folder = Folder::new("guessed");
-    let (text, json) =
-        folder.expect("whatif @/before 12", 2, "Unknown: without node 12, 2 partitions");
+    let (text, json) = folder.expect("whatif @/before 12", 2, "Without node 12, 2 partitions");
     assert!(has_doubt(&json) && text.out.contains("--server-properties"));
     let partitions = items(&json["answers"][0]["partitions"]);
     assert_eq!(partitions.len(), 2);
@@ -183,7 +187,9 @@ fn whatif_cannot_tell_where_a_min_isr_of_two_would_stop_writes() {
     assert_eq!(csv.matches("possibly-under-min-isr").count(), 2, "{csv}");
     assert!(!folder.run(&format!("whatif @/before 12 {FILES} -o csv")).out.contains("possibly"));
 
-    folder.expect("whatif @/before", 2, "Unknown whether brokers 11, 12 and 13");
+    let condition = "Any one of the 3 brokers can be shut down, but only if the brokers' \
+        min.insync.replicas is at most 1";
+    folder.expect("whatif @/before", 2, condition);
     folder.expect(&format!("whatif @/before 12 {FILES}"), 1, "Without node 12, 2 partitions");
 }
 
@@ -248,7 +254,7 @@ fn an_offline_partition_may_be_waiting_for_an_unclean_election() {
     };
 
     let unseen = with_setting(None);
-    unseen.expect("whatif @/log 2", 2, "Unknown: without node 2, 1 offline partition");
+    unseen.expect("whatif @/log 2", 2, "Without node 2, 1 offline partition");
     unseen.expect("whatif @/log 3", 0, "Without node 3, nothing");
     let enabled = with_setting(Some("true"));
     enabled.expect("whatif @/log 2", 1, "Without node 2, 1 partition would stay offline");
@@ -377,7 +383,7 @@ fn a_comparison_of_the_voters_needs_them_all() {
 #[test]
 fn a_broker_without_its_file_may_know_only_the_voter_that_stops() {
     let folder = Folder::of_archive("answers/quorum", "one-address");
-    let (text, _) = folder.expect("whatif @/n2 controller:1", 2, "Unknown");
+    let (text, _) = folder.expect("whatif @/n2 controller:1", 2, "Without controller 1, broker");
     assert!(text.out.contains("broker 11 could be cut off"), "{}", text.out);
     folder.expect("whatif @ controller:1", 1, "Without");
     folder.expect("whatif @ controller:2", 0, "Without");
@@ -405,9 +411,11 @@ fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
         partition(T, 0, &[1]),
     ];
     let line = "preflight @/log eligible.leader.replicas.version=1 --release 4.3";
+    let condition =
+        "The cluster can be upgraded to eligible.leader.replicas.version 1, but only if";
 
     let folder = Folder::of_records(&start);
-    let (text, json) = folder.expect(line, 2, "Unknown");
+    let (text, json) = folder.expect(line, 2, condition);
     assert!(has_doubt(&json) && json["safe"] == false, "{json}");
     assert!(text.out.contains("--server-properties"), "{}", text.out);
 
@@ -418,7 +426,7 @@ fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
         std::fs::write(folder.path.join(format!("files/{id}.properties")), text).unwrap();
     };
     write_file(1, "broker", 1);
-    folder.expect(&line_with_files, 2, "Unknown");
+    folder.expect(&line_with_files, 2, condition);
     write_file(100, "controller", 1);
     folder.expect(&line_with_files, 0, "Yes");
     write_file(1, "broker", 2);
@@ -487,7 +495,7 @@ fn the_first_line_of_verify_answers_the_question_of_its_status() {
 fn a_voter_that_may_be_only_a_broker_does_not_make_a_majority() {
     let folder = Folder::new("broker-as-voter");
     let line = "whatif @/node-1 controller:2";
-    let (_, json) = folder.expect(line, 2, "Unknown");
+    let (_, json) = folder.expect(line, 2, "Without");
     assert!(json["answers"][0]["voters"]["hasMajority"].is_null());
 
     let (_, json) =
@@ -511,7 +519,7 @@ fn a_decommissioning_needs_the_list_that_the_patch_checks() {
     let folder = Folder::new("removed-voter");
     copy_dir(&folder.path.join("edited/node-2/data"), &folder.path.join("bare"));
     let line = "preflight @/bare --decommission 1";
-    let (text, json) = folder.expect(line, 2, "Unknown");
+    let (text, json) = folder.expect(line, 2, "Unless controller.quorum.voters lists");
     assert!(json["accepted"].is_null() && has_doubt(&json));
     assert!(text.out.contains("decommission-controller") && text.out.contains("--voters"));
 
@@ -534,7 +542,11 @@ fn an_unregistering_needs_that_list_too() {
     assert!(json["accepted"] == true && json["safe"] == false && has_doubt(&json), "{json}");
     assert!(text.out.contains("--voters"), "{}", text.out);
     // A listed controller without a registration blocks the update.
-    let (_, json) = folder.expect(&format!("{line} metadata.version=33"), 2, "Unknown: unless");
+    let (_, json) = folder.expect(
+        &format!("{line} metadata.version=33"),
+        2,
+        "Unless controller.quorum.voters lists",
+    );
     assert!(json["accepted"].is_null(), "{json}");
     folder.expect(&format!("{line} --voters none"), 0, "Yes");
     folder.expect(&format!("{line} --voters 1,2"), 1, "Accepted, but unsafe");

@@ -140,8 +140,7 @@ fn what_a_migration_brought_over_is_older_than_the_migration() {
 #[test]
 fn a_later_acl_shows_an_authorizer_back_to_the_last_restart() {
     let files = unpack("outages");
-    for (at, beginning) in [("16:05:11", "Unknown whether"), ("16:04:00", "Probably no authorizer")]
-    {
+    for (at, beginning) in [("16:05:11", "No, unless"), ("16:04:00", "Probably no authorizer")] {
         let question = ["User:billing", "topic:invoices", "--operation", "write", "--at", at];
         let ran = kraftlens([&["access", &files.path("end")][..], &question].concat());
         assert!(ran.status == 2 && ran.out.starts_with(beginning), "{at}: {}", ran.out);

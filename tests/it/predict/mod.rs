@@ -1,5 +1,7 @@
 //! Predictions of what Kafka would do, checked against what it did.
 
+#[cfg(feature = "cli")]
+mod can_stop;
 pub(crate) mod outage;
 #[cfg(feature = "cli")]
 pub(crate) mod outcome;

@@ -51,6 +51,8 @@ fn parse_rows(lines: &str) -> Vec<Value> {
     for line in lines.lines() {
         let mut row: Value = serde_json::from_str(line).unwrap();
         row.as_object_mut().unwrap().remove("unknownFields");
+        // `list` has it only on request; `predict::can_stop` compares it.
+        row.as_object_mut().unwrap().remove("canStop");
         rows.push(row);
     }
     rows.sort_by_cached_key(Value::to_string);

@@ -4,7 +4,6 @@ mod json;
 mod question;
 
 use crate::answers::access::AccessReview;
-use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::period::NeededCopies;
 use crate::cli::context::{Context, InputRequest};
@@ -16,11 +15,11 @@ use crate::kafka::codes::AclOperation;
 use crate::log::{BaseSnapshot, Log, ServerProperties};
 use crate::model::Kind;
 use crate::model::access::{AccessFilter, AccessHistory, Principal, Right};
+use crate::render::Page;
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
-use crate::render::pages::access::{optional_rights_columns, rights_table};
-use crate::render::{Page, TextTable, Tone, describe_last_record};
+use crate::render::pages::access::access_page;
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -140,13 +139,13 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
     let header = json::DocumentHeader::new(&review, &history, &state, &damage);
     match args.format {
         AccessFormat::Text => {
-            console.show(&page(&review, &state, &filter))?;
+            console.show(&access_page(&review, &answer, state.image()))?;
             ctx.omit_requested_time();
         }
         AccessFormat::Markdown => {
             let mut document = Page::default();
             review.contradictions.iter().for_each(|it| document.line(it.to_string(), None));
-            document.append(page(&review, &state, &filter));
+            document.append(access_page(&review, &answer, state.image()));
             markdown::write_page(&document, console.out)?;
         }
         AccessFormat::Json => json::write(RowFormat::Json, &header, &review, console.out)?,
@@ -205,23 +204,4 @@ fn caveats_of<'a>(review: &'a AccessReview<'_>, damage: &'a [Damage]) -> Caveats
 fn remarks(review: &AccessReview<'_>) -> Vec<String> {
     let gaps = review.gaps.iter().map(Gap::to_string);
     gaps.chain(review.caveats.iter().map(|it| it.summary.clone())).collect()
-}
-
-fn page(review: &AccessReview<'_>, state: &State, filter: &AccessFilter) -> Page {
-    let mut page = Page::default();
-    page.line(&review.summary, Tone::Heading);
-    if !review.rights.is_empty() {
-        page.blank_line();
-        let cells = rights_table(&review.rights, |time| HumanTime(time).to_string());
-        let mut table = TextTable::new(cells);
-        table.optional_columns = optional_rights_columns(&review.rights, filter);
-        page.table(table);
-    }
-
-    page.blank_line();
-    for remark in remarks(review) {
-        page.line(remark, None);
-    }
-    page.optional_line(describe_last_record(state.image()), Some(Tone::Dim));
-    page
 }

@@ -1,17 +1,17 @@
 //! What `whatif` and `preflight` take from the diagnosis of the same files.
 
 use super::assess_newest_copies;
-use crate::answers::maintenance::Obstacle;
+use crate::answers::maintenance::outage::judge_stops;
+use crate::answers::maintenance::{Obstacle, StepBasis};
 use crate::base::answer::Answer;
-use crate::base::caveat::CaveatCode;
-use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause, to_sentence};
+use crate::base::text::Escaped;
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::context::{Context, InputRequest};
-use crate::cli::exit_status::{Failure, usage_error};
-use crate::diagnosis::{DiagnoseOptions, Diagnosis, without_older_records};
-use crate::image::Needs;
+use crate::cli::exit_status::{CommandKind, Failure, usage_error};
+use crate::diagnosis::{DiagnoseOptions, Diagnosis};
+use crate::image::{Image, Needs};
 use crate::plan::{Assessment, Premises};
-use crate::render::{Page, Row, Tone, describe_not_checked};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 /// The cluster that a question about a step is asked of.
@@ -75,87 +75,36 @@ impl CheckedCluster {
         Ok(Self { assessment, premises, caveats, audit_command: audit })
     }
 
-    /// Adds what was left out or assumed in reading the files, and what they contradict.
-    pub(crate) fn with_doubts_of_files(&self, answer: Answer) -> Answer {
-        let caveats = self.caveats.others.iter().cloned();
-        answer.with_caveats(caveats).with_doubts(self.caveats.doubts.doubt())
-    }
-
-    /// The page with an answer and what it could not see, or the refusal if no step is safe.
-    /// `basis` says which state the answer is about.
-    pub(crate) fn finish_page(&self, body: Page, basis: Option<String>, answer: &Answer) -> Page {
-        if let Some(reason) = &self.premises.unsafe_because {
-            let mut refusal = Page::default();
-            refusal.line(format!("No: repair this cluster first. {reason}"), Tone::Error);
-            refusal.line(format!("For the steps, run `{}`.", self.audit_command), None);
-            return refusal;
+    pub(crate) fn basis(&self) -> StepBasis<'_> {
+        StepBasis {
+            assessment: &self.assessment,
+            premises: &self.premises,
+            file_caveats: &self.caveats.others,
+            file_doubt: self.caveats.doubts.doubt(),
+            audit_command: &self.audit_command,
         }
-
-        let mut page = Page::default();
-        page.optional_line(
-            answer.describe_doubt_about_files().map(str::to_owned),
-            Some(Tone::Warning),
-        );
-        let dead_node = answer.caveats().iter().find(|it| it.code == CaveatCode::DeadNode);
-        let dead_node = dead_node.map(|caveat| &caveat.summary);
-        if let Some(reason) = dead_node
-            && answer.is_unknown()
-        {
-            page.line(format!("Unknown: {reason}."), Tone::Warning);
-        }
-        page.append(body);
-        if let Some(reason) = dead_node
-            && !answer.is_unknown()
-            && self.premises.error.is_none()
-        {
-            page.paragraph(vec![Row::note(&to_sentence(reason))]);
-        }
-        if let Some(error) = self.describe_existing_error() {
-            page.add_to_first_paragraph(error, Tone::Warning);
-        }
-        if self.premises.lagging_replicas > 0 {
-            let count = Thousands(self.premises.lagging_replicas as u64);
-            let text = format!(
-                "{} behind in these copies. This answer assumes that the cluster is still running. \
-                 Before you start Kafka on the copies, run `{}`.",
-                counted(count, "replica is", "replicas are"),
-                self.audit_command
-            );
-            page.paragraph(vec![Row::note(&text)]);
-        }
-
-        let not_checked = describe_not_checked(&without_older_records(&self.premises.not_checked));
-        if basis.is_some() || not_checked.is_some() {
-            page.blank_line();
-        }
-        page.optional_line(basis, None);
-        page.optional_line(not_checked, Some(Tone::Dim));
-        page
-    }
-
-    fn describe_existing_error(&self) -> Option<String> {
-        if self.premises.unsafe_because.is_some() {
-            return None;
-        }
-        let error = sentence_to_clause(self.premises.error.as_ref()?);
-        Some(format!("The cluster already has an error: {error}. Run `{}`.", self.audit_command))
     }
 
     /// Mentions an existing error on stderr, for formats that have no place for it.
     pub(crate) fn warn_of_existing_error(&self, ctx: &Context) {
-        if let Some(error) = self.describe_existing_error() {
+        if let Some(error) = self.basis().describe_existing_error() {
             ctx.warnings.push_unique(error);
         }
     }
 
-    /// Says on stderr what is in doubt and why no step is safe, for formats that have no place for
-    /// it.
+    /// Says on stderr why a check does not pass, for formats that have no place for it.
     pub(crate) fn note_why_not_clear(&self, answer: &Answer, ctx: &Context) {
-        for doubt in answer.doubtful_caveats() {
-            ctx.queue_note(doubt.summary.clone());
-        }
-        if let Some(reason) = &self.premises.unsafe_because {
-            ctx.queue_note(format!("repair this cluster first. {reason}"));
+        for reason in self.basis().explain_status(answer) {
+            ctx.queue_note(reason);
         }
     }
+}
+
+/// The column `canStop` for the brokers of `shown`, which was read from `path`.
+pub(crate) fn read_stop_verdicts(path: &Path, shown: &Image, ctx: &Context) -> BTreeMap<i32, bool> {
+    // The files are read as for `whatif`, whose messages would only repeat those of the table.
+    let mut ctx = ctx.with_own_queues();
+    ctx.command_kind = CommandKind::Verdict;
+    let checked = CheckedCluster::load(path, Premises::prevents_simulation, &ctx).ok();
+    judge_stops(shown, checked.as_ref().map(CheckedCluster::basis))
 }

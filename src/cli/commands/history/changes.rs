@@ -1,6 +1,6 @@
 //! `--changes`: a row for each field that a record changed.
 
-use super::cluster::{check_names, to_answer};
+use super::cluster::check_names;
 use super::{HistoryArgs, table};
 use crate::answers::history::{HistoryQuestion, explain_lack_of_records};
 use crate::base::answer::Answer;
@@ -68,6 +68,6 @@ pub(super) fn run(
     ctx.note_caveats(&others);
 
     let defects = ctx.defects_with_newest_snapshot(&log, &state, input)?;
-    let answer = to_answer(args, &question, findings.matches, &others);
+    let answer = question.answer(args.fail_on_match, findings.matches, &others);
     Ok(answer.with_defects(&defects).with_doubts(doubts.doubt()))
 }

@@ -2,10 +2,12 @@
 
 use super::rows::{DocumentFooter, INTERVAL_CAVEAT_COLUMNS, begin_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown, table};
-use crate::answers::history::{Findings, HistoryQuestion, explain_lack_of_records};
-use crate::base::answer::{Answer, Conclusion};
+use crate::answers::history::{
+    Findings, HistoryListing, HistoryQuestion, explain_lack_of_records, find_unapplied_records,
+};
+use crate::base::answer::Conclusion;
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{DAY_MS, HumanTime, Thousands, counted, shell_quote, wall_clock};
+use crate::base::text::{DAY_MS, HumanTime, Thousands, wall_clock};
 use crate::cli::args::object_name::absence_error;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure};
@@ -15,18 +17,17 @@ use crate::diff::describe_state;
 use crate::history::rows::{EventRow, IntervalRow, event_rows};
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Elapsed, EventRanking, Gap,
-    HistoryBounds, HistoryOptions, HistoryRecorder, Interval, ObjectEvent, ObjectHistory,
-    ObjectName, Presence, TopicChange, describe_fold, events_named, is_mentioned_in_log,
-    split_into_folds,
+    HistoryBounds, HistoryOptions, HistoryRecorder, Interval, ObjectName, Presence, TopicChange,
+    describe_fold, events_named, is_mentioned_in_log, split_into_folds,
 };
-use crate::image::{Image, LiveUpdate, ReplayPass, State, TransactionEnd};
+use crate::image::{Image, LiveUpdate, ReplayPass, State};
 use crate::log::{BaseSnapshot, Log, Moment};
+use crate::model::nodes::format_since;
 use crate::model::{Kind, Selector};
 use crate::query::table::{MatchCounts, Query};
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
-use crate::render::time_axis::format_since;
 use crate::render::{Page, Row, Tone, UNKNOWN_DELETER_NOTE};
 use std::borrow::Cow;
 use std::io;
@@ -104,20 +105,14 @@ pub(super) fn run(
     if is_query {
         others.extend(findings.caveats);
     } else {
-        let is_document = matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown);
-        let missed = question.find_missed_outages(&options.selection);
-        others.extend(missed.filter(|caveat| caveat.is_doubt || is_document));
-        if args.intervals && !args.kinds.includes("unknown") {
-            others.extend(question.find_silence(&history));
-        }
-        if args.intervals {
-            others.extend(question.find_possible_refusals());
-        } else if args.format == HistoryFormat::Json {
-            // The document has the intervals too.
-            let refusals = &history.coverage.possible_refusals;
-            let summary = refusals.describe(&refusals.periods);
-            others.extend(summary.map(|it| Caveat::doubt(CaveatCode::UnknownConfigs, it)));
-        }
+        let listing = HistoryListing {
+            selection: &options.selection,
+            is_of_intervals: args.intervals,
+            adds_intervals: args.format == HistoryFormat::Json,
+            is_document: matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown),
+            includes_kind: &|name| args.kinds.includes(name),
+        };
+        others.extend(question.find_caveats(&history, &listing));
     }
 
     let caveats = Caveats {
@@ -160,17 +155,8 @@ pub(super) fn run(
     ctx.note_caveats(&others);
 
     let defects = ctx.defects_with_newest_snapshot(&log, &state, input)?;
-    let answer = to_answer(args, &question, findings.matches, &others);
+    let answer = question.answer(args.fail_on_match, findings.matches, &others);
     Ok(answer.with_defects(&defects).with_doubts(doubts.doubt()))
-}
-
-pub(super) fn to_answer(
-    args: &HistoryArgs,
-    question: &HistoryQuestion<'_>,
-    matches: MatchCounts,
-    caveats: &[Caveat],
-) -> Answer {
-    if args.fail_on_match { question.gate(matches, caveats) } else { question.listing() }
 }
 
 /// Returns the last state, the history, and how OBJECT was at its start if that is to be shown.
@@ -413,22 +399,7 @@ fn check_object(
         }
     }
 
-    // Counting them takes another pass.
-    if state.defects().is_empty()
-        && state.transactions().iter().all(|it| matches!(it.end, TransactionEnd::Committed(_)))
-    {
-        return Ok(None);
-    }
-    let mut count = 0;
-    let add = |event: &ObjectEvent<'_>| count += u64::from(event.kind.is_unapplied());
-    ObjectHistory::new(log, object.selector.clone(), bounds, add).read(log, &());
-    if count == 0 {
-        return Ok(None);
-    }
-    let records = counted(Thousands(count), "record was", "records were");
-    let command = format!("kraftlens records PATH {} --changes", shell_quote(&object.text));
-    let summary = format!("{records} not applied normally; see `{command}`");
-    Ok(Some(Caveat::remark(CaveatCode::NoEffect, summary)))
+    Ok(find_unapplied_records(object, state, bounds))
 }
 
 /// Keeps printing events as the node writes them.

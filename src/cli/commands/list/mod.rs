@@ -1,9 +1,11 @@
 //! `list`: tables for people and scripts.
 
-use crate::answers::table::{TableQuestion, asked_codes, remarks_on_times, select_rows};
-use crate::base::answer::{Answer, Conclusion, Doubt};
-use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Escaped, counted, join_with_noun, similar_names};
+use super::check::premises::read_stop_verdicts;
+use crate::answers::table::{
+    TableQuestion, asked_codes, may_lack_rows, select_rows, with_limits_of_input,
+};
+use crate::base::answer::{Answer, Conclusion};
+use crate::base::text::{Escaped, counted, join_and, join_with_noun, similar_names};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
 use crate::cli::args::object_name::absence_error;
@@ -28,7 +30,7 @@ use crate::render::formats::fit::is_name_column;
 use crate::render::formats::results::print_totals;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
-use crate::render::{stopped_cluster_note, wrap_text};
+use crate::render::wrap_text;
 use clap::Args;
 use itertools::Itertools as _;
 use std::io;
@@ -83,6 +85,7 @@ fn after_help() -> String {
          Examples:\n  \
          kraftlens list /var/lib/kafka partitions --where 'offline and topic !~ test-*'\n  \
          kraftlens list /var/lib/kafka brokers --where 'state = down'\n  \
+         kraftlens list /var/lib/kafka brokers --columns id,rack,canStop\n  \
          kraftlens list /var/lib/kafka partitions --count-by leader\n  \
          kraftlens list /var/lib/kafka topics --where 'name ~ pay*' --sum partitions\n  \
          kraftlens list /var/lib/kafka topics --where 'partitions < 3' --fail-on-match\n  \
@@ -148,6 +151,9 @@ fn list_table(
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)
             .with_replicas(&replicas);
     let table = Table::for_listing(derived, kind, ctx.flags.reveal, &request.filters);
+    if request.named_columns.contains(&Field::CAN_STOP) {
+        table.derived().set_stop_verdicts(read_stop_verdicts(path, state.image(), ctx));
+    }
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
 
@@ -175,12 +181,10 @@ fn list_table(
 
     // Sorting may compare inexact times, which the head of a JSON document has to say.
     let listing = Listing::new(&table, rows, request, &answer, args.query.limit);
-    let answer = answer
-        .with_caveats(stopped_cluster(&table, args))
-        .with_caveats(remarks_on_times(&table))
-        .with_caveats(of_state.others.iter().cloned())
-        .with_doubts(diagnosis_doubt)
-        .with_doubts(of_state.doubts.doubt());
+    let asks_for_offline = args.query.filters.iter().any(|filter| filter.contains("offline"));
+    let shows_health = args.format == RowFormat::Text || asks_for_offline;
+    let doubts = [diagnosis_doubt, of_state.doubts.doubt()].into_iter().flatten();
+    let answer = with_limits_of_input(answer, &table, shows_health, &of_state.others, doubts);
 
     let inner_gaps = Gap::in_table(kind, table.state().image().log());
     for gap in &inner_gaps {
@@ -206,20 +210,6 @@ fn list_table(
     }
     ctx.note_caveats(answer.caveats());
     Ok(answer)
-}
-
-/// After a shutdown, everything looks offline.
-fn stopped_cluster(table: &Table<'_>, args: &ListArgs) -> Option<Caveat> {
-    if !matches!(table.kind, Kind::Topic | Kind::Partition | Kind::Broker) {
-        return None;
-    }
-    let asks_for_offline = args.query.filters.iter().any(|filter| filter.contains("offline"));
-    if args.format != RowFormat::Text && !asks_for_offline {
-        return None;
-    }
-    let note = stopped_cluster_note(table.state().image())?;
-    let summary = format!("{note}; --at last-healthy shows the state before");
-    Some(Caveat::remark(CaveatCode::ClusterStopped, summary))
 }
 
 /// In JSON, an unknown value is null, so each row also names its unknown fields.
@@ -523,10 +513,8 @@ impl<'r> Listing<'r> {
         limit: Option<usize>,
     ) -> Self {
         if let Some(grouping) = &request.grouping {
-            let doubts = [Doubt::Unseen, Doubt::LostRecords, Doubt::UnreadFile];
-            let may_lack_rows = doubts.into_iter().any(|doubt| answer.has_doubt(doubt));
             let tally = tally(table, &rows, &request.filters, grouping);
-            return Self::Totals(tally.finish(may_lack_rows, limit));
+            return Self::Totals(tally.finish(may_lack_rows(answer), limit));
         }
 
         if !request.sort.is_empty() {
@@ -635,11 +623,15 @@ fn help(kind: Kind, console: &mut Console<'_>) -> CommandResult {
     let mut legend = "* shown by default in text output".to_owned();
     match kind.extra_fields() {
         [] => {}
-        [extra] => {
-            fields.push(extra);
-            legend += &format!("; {} is shown only with --columns", extra.name);
+        _ if kind == Kind::Topic => {
+            legend += "; every other topic config, such as segment.bytes, is a column too";
         }
-        _ => legend += "; every other topic config, such as segment.bytes, is a column too",
+        extras => {
+            fields.extend(extras);
+            let names = join_and(extras.iter().map(|extra| extra.name));
+            let is = if extras.len() == 1 { "is" } else { "are" };
+            legend += &format!("; {names} {is} shown only with --columns");
+        }
     }
     let columns = ["column", "type", "unit", "meaning"].map(|name| Column(name, FieldType::Text));
     let writer = TableWriter {

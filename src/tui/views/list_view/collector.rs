@@ -4,13 +4,13 @@ use super::{ListRow, ListRows};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::humanize_config_value;
 use crate::image::Progress as _;
-use crate::model::nodes::EventTime;
+use crate::model::nodes::{EventTime, format_event_time};
 use crate::model::{Field, FieldType, Id, Value};
 use crate::query::table::{
     Cell, Evaluation, MatchCounts, Output, Precision, Query, ResultColumn, Row, Totals,
 };
 use crate::render::formats::results::describe_cell;
-use crate::render::time_axis::{format_event_time, short_time};
+use crate::render::time_axis::short_time;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;

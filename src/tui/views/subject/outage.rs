@@ -3,7 +3,7 @@
 use crate::image::Needs;
 use crate::model::Id;
 use crate::predict::outage::{Impact, Outage};
-use crate::render::pages::whatif::partition_row;
+use crate::render::pages::maintenance::whatif::partition_row;
 use crate::render::subject::simulate_stop;
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;

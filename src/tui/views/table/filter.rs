@@ -151,7 +151,7 @@ pub(super) fn hint(kind: Kind) -> &'static str {
     match kind {
         Kind::Partition => "orders, orders-3, a broker's id, offline, or a condition: leader = 3",
         Kind::Topic => "text in any column, !name, a|b, or a condition: partitions > 10",
-        Kind::Broker => "text in any column, or a condition: state = down",
+        Kind::Broker => "text in any column, or a condition: state = down, canStop",
         _ => "text in any column, or a condition: some column = 3",
     }
 }

@@ -150,6 +150,12 @@ impl TableView {
             self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
         // What differs between brokers comes before what is long and alike.
         if self.kind == Kind::Broker {
+            if self.shows_all_fields
+                && let Ok(can_stop) = self.kind.field(Field::CAN_STOP)
+            {
+                // After the ID and the state, where a narrow screen still has it.
+                self.column_fields.insert(2, can_stop);
+            }
             self.column_fields.sort_by_key(|field| {
                 ["endpoints", "release", "staticConfigs"].contains(&field.name)
             });

@@ -9,6 +9,7 @@ use crate::model::{Field, Id, Kind};
 use crate::query::table::{Filter, MatchCounts, RowIndex, Table, count_matches, select, sort};
 use crate::query::tree::{Node, Tree};
 use crate::tui::data::context::{Context, OwnedTable};
+use crate::tui::data::diagnosis::find_stop_verdicts;
 use crate::tui::data::table_file::RowSource;
 use crate::tui::task::TaskProgress;
 use crate::tui::widgets::text_filter::Matcher;
@@ -136,6 +137,8 @@ impl TableView {
         filters.extend(typed);
 
         let needs_history = self.needs_history(&filters);
+        let needs_stop_verdicts =
+            Kind::Broker.field(Field::CAN_STOP).is_ok_and(|field| self.uses(field, &filters));
         let had_history = self.result.as_ref().is_some_and(|result| result.has_history);
         self.is_reading_history = needs_history && !had_history;
 
@@ -151,6 +154,13 @@ impl TableView {
                 ctx.with_derived_state(progress, |_| {
                     owned_table.with_dependent(|_, table| table.derived().read_history_of(kind));
                 })?;
+            }
+
+            if needs_stop_verdicts
+                && owned_table.with_dependent(|_, table| table.derived().stop_verdicts().is_none())
+            {
+                let verdicts = find_stop_verdicts(ctx, progress)?;
+                owned_table.with_dependent(|_, table| table.derived().set_stop_verdicts(verdicts));
             }
 
             let advance = |done| progress.advance(done);
@@ -228,12 +238,14 @@ impl TableView {
 
     /// Whether a column that is shown, tested or sorted by takes a replay of the log.
     fn needs_history(&self, filters: &[Filter]) -> bool {
-        let sort_field = self.sort_field_and_descending.map(|(field, _)| field);
-        self.kind.fields().filter(|field| field.needs_history).any(|field| {
-            self.column_fields.contains(&field)
-                || sort_field == Some(field)
-                || filters.iter().any(|filter| filter.uses(field))
-        })
+        self.kind.fields().any(|field| field.needs_history && self.uses(field, filters))
+    }
+
+    /// Whether a column is shown, tested or sorted by.
+    fn uses(&self, field: &'static Field, filters: &[Filter]) -> bool {
+        self.column_fields.contains(&field)
+            || self.sort_field_and_descending.is_some_and(|(sorted, _)| sorted == field)
+            || filters.iter().any(|filter| filter.uses(field))
     }
 
     /// Shows a result, and stays at the selected row if that is still there.

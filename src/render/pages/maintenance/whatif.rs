@@ -1,64 +1,48 @@
 //! The page of `whatif`.
 
+use super::{MAX_ROWS, step_page};
+use crate::answers::maintenance::StepAnswer;
+use crate::answers::maintenance::outage::OutageReview;
+use crate::answers::maintenance::outage_wording::{
+    describe_impact, describe_stoppable_voters, part_name,
+};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
-    HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
-    to_sentence,
+    Detail, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
 };
-use crate::plan::Premises;
-use crate::predict::outage::{
-    AffectedPartition, Impact, Outage, OutageAssumptions, PossibleHarm, RemainingVoters,
-};
+use crate::predict::outage::{AffectedPartition, Impact, Outage, RemainingVoters};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-/// How many brokers or partitions are shown; JSON has them all.
-const MAX_ROWS: usize = 12;
-
-/// The first rows, and a count of the others, which are not built.
-pub(super) fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
-    let more = all.len().saturating_sub(MAX_ROWS);
-    let rest = (more > 0)
-        .then(|| Row::new("", format!("and {} more (use -o json)", Thousands(more as u64))));
-    all.take(MAX_ROWS).chain(rest).collect()
-}
-
-/// Says which state a page is based on, if the log ends with a shutdown.
-pub(crate) fn describe_shutdown(premises: &Premises) -> Option<String> {
-    let (shutdown, before) = premises.shutdown.as_ref()?;
-    Some(if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
-        "The cluster is shut down, and these files do not have its earlier state.".to_owned()
-    } else {
-        format!("This is based on the state before the shutdown at {}.", HumanTime(shutdown.time))
+/// `basis` says which state the answer is about. `command` makes the command line that shows a
+/// single part.
+pub(crate) fn whatif_page(
+    review: &OutageReview<'_>,
+    step: &StepAnswer,
+    basis: Option<String>,
+    command: impl Fn(&str) -> String,
+) -> Page {
+    step_page(step, basis, Detail::Overview, |page| match review.brokers_and_racks() {
+        Some((brokers, racks)) => add_each_outage(brokers, racks, command, page),
+        None => add_outage(&review.outages[0], page),
     })
 }
 
-/// The failure of each broker and each rack in turn. `command` makes the command line that shows a
-/// single part.
-pub(crate) fn each_outage_page(
+/// The failure of each broker and each rack in turn.
+fn add_each_outage(
     brokers: &[Outage<'_>],
     racks: &[Outage<'_>],
     command: impl Fn(&str) -> String,
-) -> Page {
-    let mut page = Page::default();
-    let (mut headline, tone) = describe_safe_brokers(brokers);
-    let needed: Vec<&str> = racks.iter().filter(|rack| rack.is_harmful()).map(part_name).collect();
-    if needed.len() == racks.len() && !racks.is_empty() {
-        headline += " The cluster cannot afford to lose any rack.";
-    } else if !needed.is_empty() {
-        headline +=
-            &format!(" The cluster cannot afford to lose {}.", join_with_noun("rack", &needed));
-    }
-    page.line(headline, tone);
-
+    page: &mut Page,
+) {
     let mut rows = part_rows("Broker", brokers, describe_broker_outage);
     rows.extend(part_rows("Rack", racks, describe_impact));
     if let Some(first) = brokers.first() {
         rows.extend(controller_rows(first));
     }
-    rows.extend(help_rows(brokers));
+    rows.extend(coordinator_row(brokers));
     page.paragraph(rows);
 
     let harms_partitions = |outage: &&Outage<'_>| !outage.affected_partitions.is_empty();
@@ -68,89 +52,14 @@ pub(crate) fn each_outage_page(
         page.blank_line();
         page.line(format!("To list the partitions, run `{}`.", command(&part)), Tone::Dim);
     }
-    page
 }
 
-/// The id or name of the only part that fails: `a` for rack a.
-fn part_name<'a>(outage: &'a Outage<'_>) -> &'a str {
-    &outage.failed.first_name
-}
-
-fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
-    let mut safe = Vec::new();
-    let mut open = Vec::new();
-    let mut assumptions = OutageAssumptions::default();
-    for outage in all.iter().filter(|it| it.may_be_safe_to_stop()) {
-        if outage.possible_harm().is_empty() {
-            safe.push(part_name(outage));
-            assumptions.merge(&outage.assumptions);
-        } else {
-            open.push(part_name(outage));
-        }
-    }
-
-    let mut sentences = Vec::new();
-    if !open.is_empty() {
-        sentences
-            .push(format!("Unknown whether {} can be shut down.", join_with_noun("broker", &open)));
-    }
-    let answer = match safe.as_slice() {
-        _ if all.is_empty() => "There are no brokers here".to_owned(),
-        [] if open.is_empty() => {
-            return ("No broker can be shut down safely.".to_owned(), Tone::Error);
-        }
-        [] => return (sentences.concat(), Tone::Warning),
-        [one] => format!("Broker {one} can be shut down"),
-        many if many.len() == all.len() => {
-            format!("Any one of the {} brokers can be shut down", many.len())
-        }
-        many => format!("Brokers {} can be shut down one at a time", join_and(many)),
-    };
-    sentences.push(with_conditions(answer, &list_conditions(&assumptions)) + ".");
-    (sentences.join(" "), if open.is_empty() { Tone::Heading } else { Tone::Warning })
-}
-
-/// What would settle the open questions of these outages, and what must come before them.
-fn help_rows(outages: &[Outage<'_>]) -> Vec<Row> {
-    let mut rows = Vec::new();
-    for doubt in PossibleHarm::of_all(outages).to_doubts() {
-        rows.push(Row::prose("help:", to_sentence(&doubt.summary)));
-    }
-
-    if outages.iter().any(|outage| !outage.would_move_coordinators.is_empty()) {
-        let text = "Partitions were added to an internal topic, and a broker reads their count on \
-            startup. Before any broker restarts, take the steps that `kraftlens audit` shows.";
-        rows.push(Row::prose("help:", text));
-    }
-    rows
-}
-
-/// Each assumption as a clause that follows "if".
-fn list_conditions(assumptions: &OutageAssumptions) -> Vec<String> {
-    let mut conditions = Vec::new();
-    if let Some(highest) = assumptions.highest_min_isr {
-        conditions.push(format!("the brokers' min.insync.replicas is at most {highest}"));
-    }
-
-    let voters = Vec::from_iter(&assumptions.healthy_voters);
-    if !voters.is_empty() {
-        let is = if voters.len() == 1 { "is" } else { "are" };
-        conditions.push(format!("{} {is} healthy", join_with_noun("voter", &voters)));
-    }
-
-    let brokers = Vec::from_iter(&assumptions.metadata_elsewhere);
-    if !brokers.is_empty() {
-        let brokers = join_with_noun("broker", &brokers);
-        conditions.push(format!("the metadata log of {brokers} is in another directory"));
-    }
-    conditions
-}
-
-fn with_conditions(answer: String, conditions: &[String]) -> String {
-    if conditions.is_empty() {
-        return answer;
-    }
-    format!("{answer} if {}", conditions.join(" and "))
+/// What must come before these outages, if an internal topic has grown.
+fn coordinator_row(outages: &[Outage<'_>]) -> Option<Row> {
+    outages.iter().find(|outage| !outage.would_move_coordinators.is_empty())?;
+    let text = "Partitions were added to an internal topic, and a broker reads their count on \
+        startup. Before any broker restarts, take the steps that `kraftlens audit` shows.";
+    Some(Row::prose("help:", text))
 }
 
 /// A row for each broker or rack. If they are too many, the worst come first, and those with the
@@ -245,7 +154,7 @@ fn controller_rows(any: &Outage<'_>) -> Vec<Row> {
         }
     }
     if rows.is_empty() {
-        rows.push(controllers_row(&any.quorum));
+        rows.push(Row::new("Controllers", describe_stoppable_voters(&any.quorum)));
     }
     if let Some(assumed) = Outage::describe_quorum_assumptions(outages.values()) {
         rows.push(Row::new("Assumed", assumed));
@@ -253,116 +162,8 @@ fn controller_rows(any: &Outage<'_>) -> Vec<Row> {
     rows
 }
 
-fn controllers_row(quorum: &RemainingVoters) -> Row {
-    let voters = join_and(&quorum.all);
-    let text = match quorum.all.len() {
-        0 => "unknown: the log names no voters".to_owned(),
-        1 => format!("{voters}, the only voter: the metadata cannot change without it"),
-        count
-            if count > quorum.majority + quorum.broken.len() && quorum.shared_address.is_none() =>
-        {
-            format!("any one of {voters} can be shut down")
-        }
-        _ => format!("none can be shut down (voters {voters})"),
-    };
-    Row::new("Controllers", text)
-}
-
-/// Whether the partitions that are left without a leader have none yet.
-fn are_all_offline(outage: &Outage<'_>) -> bool {
-    let mut leaderless =
-        outage.affected_partitions.iter().filter(|it| it.impact == Impact::NoLeader);
-    leaderless.all(|it| it.partition.is_offline())
-}
-
-/// The impact in a few words, worst first.
-pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
-    let partitions = outage.counts_by_impact.iter().map(|(impact, count)| {
-        let partitions = counted(Thousands(*count), "partition", "partitions");
-        match impact {
-            Impact::UncleanElection => format!("{partitions} would lose messages"),
-            Impact::NoLeader if are_all_offline(outage) => {
-                format!("{partitions} would stay offline")
-            }
-            Impact::NoLeader => format!("{partitions} would go offline"),
-            Impact::LosesLastReplica => {
-                let offline = counted(Thousands(*count), "offline partition", "offline partitions");
-                format!("{offline} would lose the last complete replica")
-            }
-            Impact::PossibleLoss => {
-                let affected = outage.affected_partitions.iter().filter(|it| it.impact == *impact);
-                let names = affected.map(|it| format!("{}-{}", it.topic.name(), it.partition.id()));
-                format!("messages in {} could be lost", join_and(names))
-            }
-            Impact::UnderMinIsr => format!("{partitions} would reject writes with acks=all"),
-            Impact::PossiblyUnderMinIsr => {
-                format!("{partitions} could reject writes with acks=all")
-            }
-        }
-    });
-    let mut harms: Vec<String> = partitions.collect();
-    let quorum = &outage.quorum;
-    if quorum.has_lost_majority_already() {
-        harms.push("the controllers would still have no majority".to_owned());
-    } else if outage.loses_quorum() {
-        harms.push("the controllers would lose their majority".to_owned());
-    } else if quorum.is_at_risk() {
-        harms.push("the controllers may not elect a new leader".to_owned());
-    }
-    harms.extend(outage.describe_cut_off());
-    if !outage.cannot_restart.is_empty() {
-        let nodes = join_with_noun("node", &outage.cannot_restart);
-        harms.push(format!("{nodes} may not start again"));
-    }
-    if !outage.would_move_coordinators.is_empty() {
-        harms.push("groups or transactions could lose their state on restart".to_owned());
-    }
-    if !harms.is_empty() {
-        return join_and(harms);
-    }
-
-    let possible = outage.possible_harm();
-    if !possible.is_empty() {
-        return possible.clauses.join(", and ");
-    }
-
-    let mut conditions = list_conditions(&outage.assumptions);
-    if quorum.has_majority.is_none() && !quorum.voters_with_unknown_rack.is_empty() {
-        conditions.push("most controllers are in other racks".to_owned());
-    }
-    let text = with_conditions("nothing would stop".to_owned(), &conditions);
-    // A broker that halts hands over the partitions of its other directories too.
-    let at_least = if outage.assumptions.metadata_elsewhere.is_empty() { "" } else { "at least " };
-    match outage.new_leaders_by_broker.values().sum() {
-        0 => text,
-        count => format!(
-            "{text}; {at_least}{} would get a new leader",
-            counted(Thousands(count), "partition", "partitions")
-        ),
-    }
-}
-
 /// The failure of the components that were named.
-pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
-    let mut page = Page::default();
-    let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
-    let parts = join_and(&outage.failed.requested_names);
-    let impact = describe_impact(outage);
-    // What is down cannot be stopped, so the only question is whether it comes back.
-    if outage.has_only_fenced_brokers()
-        && outage.counts_by_impact.contains_key(&Impact::LosesLastReplica)
-    {
-        let brokers = join_with_noun("Broker", &Vec::from_iter(&outage.failed.brokers));
-        let is = if outage.failed.brokers.len() == 1 { "is" } else { "are" };
-        let text =
-            format!("{brokers} {is} already down. If the data of {parts} is lost, {impact}.");
-        page.line(text, tone);
-    } else if !outage.possible_harm().is_empty() {
-        page.line(format!("Unknown: without {parts}, {impact}."), Tone::Warning);
-    } else {
-        page.line(format!("Without {parts}, {impact}."), tone);
-    }
-
+fn add_outage(outage: &Outage<'_>, page: &mut Page) {
     let mut rows: Vec<Row> = if outage.affected_partitions.len() > MAX_ROWS {
         let by_impact = outage.counts_by_impact.keys().map(|impact| impact_row(outage, *impact));
         by_impact.chain(start_order_row(outage)).collect()
@@ -375,9 +176,8 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         rows.push(Row::new("Unregistered", format!("{voters}, not counted")));
     }
     rows.extend(outage_summary_rows(outage));
-    rows.extend(help_rows(std::slice::from_ref(outage)));
+    rows.extend(coordinator_row(std::slice::from_ref(outage)));
     page.paragraph(rows);
-    page
 }
 
 /// The topics that suffer one kind of harm, those with the most partitions first.
