@@ -134,6 +134,8 @@ mod evidence;
 mod plan;
 #[cfg(any(feature = "cli", test))]
 mod predict;
+#[cfg(feature = "cli")]
+mod preview;
 #[cfg(any(feature = "cli", test))]
 mod server_log;
 
@@ -252,7 +254,7 @@ pub mod internal {
     );
     expose!(recover);
     #[cfg(feature = "cli")]
-    expose!(export, render, tui, cli);
+    expose!(preview, export, render, tui, cli);
 }
 
 // Code shared by unit and integration tests refers to the crate by name.

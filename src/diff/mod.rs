@@ -20,7 +20,7 @@ mod whole_topics;
 #[cfg(any(feature = "cli", test))]
 pub(crate) use comparison::rows::{ChangeRows, Conditions, diffed_field_names};
 pub use comparison::{Comparison, Totals, UnratedChange, expect};
-pub(crate) use comparison::{DependentChanges, RiskFilter};
+pub(crate) use comparison::{DependentChanges, RiskFilter, ScriptStep, TooManyDefaults};
 pub(crate) use cross_cluster::{are_different_clusters, share_any_id};
 pub(crate) use describe::{
     describe_as_sentence, describe_migrated, describe_registration_changes,

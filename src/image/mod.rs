@@ -48,6 +48,7 @@ pub use state_machine::topics::{Topic, Topics};
 
 pub use progress::Progress;
 pub use record_data::{DecodeError, RecordData};
+pub(crate) use replay::stand_ins::StandIns;
 pub use replay::state::State;
 pub(crate) use replay::state::UnbrokenState;
 pub(crate) use replay::state::{PausedPass, ReplayPass};
@@ -103,6 +104,7 @@ pub struct Image {
     quorum: Quorum,
     zk_migration: Option<(ZkMigrationState, RecordRef)>,
     unknowns: Option<Box<Unknowns>>,
+    stand_ins: Option<Arc<StandIns>>,
 }
 
 impl Image {
@@ -124,6 +126,7 @@ impl Image {
             delegation_tokens: RecordMap::default(),
             zk_migration: None,
             unknowns: None,
+            stand_ins: None,
         }
     }
 
@@ -155,6 +158,11 @@ impl Image {
     #[inline]
     pub(crate) fn unknowns(&self) -> Option<&Unknowns> {
         self.unknowns.as_deref()
+    }
+
+    /// What Kafka would choose, if this is the preview of a change.
+    pub(crate) fn stand_ins(&self) -> &StandIns {
+        self.stand_ins.as_deref().unwrap_or(StandIns::NONE)
     }
 
     /// Resolves the image's handles to records.

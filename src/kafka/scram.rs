@@ -10,7 +10,9 @@ use sha2::{Digest, Sha256, Sha512};
 
 /// A record can claim two billion iterations, which would take many minutes.
 // Kafka: ScramControlManager.validateUpsertion refuses more.
-const MAX_ITERATIONS: u32 = 16_384;
+pub(crate) const MAX_ITERATIONS: u32 = 16_384;
+/// Also the default of Kafka's tools.
+pub(crate) const MIN_ITERATIONS: u32 = 4096;
 
 /// Whether a client can log in with this password. `None` if the credential is masked, its
 /// mechanism is unknown, or its number of iterations is out of range.
@@ -24,19 +26,29 @@ pub(crate) fn accepts_password(
         return None;
     }
 
+    let mechanism = ScramMechanism(credential.mechanism);
+    Some(stored_key(mechanism, password, credential.salt, iterations)? == credential.stored_key)
+}
+
+/// The key that Kafka stores for a password. `None` for an unknown mechanism.
+pub(crate) fn stored_key(
+    mechanism: ScramMechanism,
+    password: &str,
+    salt: &[u8],
+    iterations: u32,
+) -> Option<Vec<u8>> {
     let password = password.as_bytes();
-    let stored_key = match ScramMechanism(credential.mechanism) {
+    match mechanism {
         ScramMechanism::SHA_256 => {
-            let salted = pbkdf2_hmac_array::<Sha256, 32>(password, credential.salt, iterations);
-            derive_stored_key::<Hmac<Sha256>, Sha256>(&salted)?
+            let salted = pbkdf2_hmac_array::<Sha256, 32>(password, salt, iterations);
+            derive_stored_key::<Hmac<Sha256>, Sha256>(&salted)
         }
         ScramMechanism::SHA_512 => {
-            let salted = pbkdf2_hmac_array::<Sha512, 64>(password, credential.salt, iterations);
-            derive_stored_key::<Hmac<Sha512>, Sha512>(&salted)?
+            let salted = pbkdf2_hmac_array::<Sha512, 64>(password, salt, iterations);
+            derive_stored_key::<Hmac<Sha512>, Sha512>(&salted)
         }
-        _ => return None,
-    };
-    Some(stored_key == credential.stored_key)
+        _ => None,
+    }
 }
 
 fn derive_stored_key<M: Mac + KeyInit, D: Digest>(salted_password: &[u8]) -> Option<Vec<u8>> {

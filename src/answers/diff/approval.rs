@@ -26,7 +26,8 @@ impl DiffQuestion<'_, '_> {
         let is_past_approval = self.gate.fails_on_any()
             || self.first_doubtful_change(totals).is_some()
             || answer.verdict.has_doubt(Doubt::Undecided)
-            || self.sources.doubt.is_some();
+            || self.sources.doubt.is_some()
+            || self.sources.preview.as_ref().is_some_and(|it| !it.refusals.is_empty());
         // An assumption ends that doubt for good, and an approval only for one run.
         let mut undecided = self.gate.undecided_changes(totals);
         if !answer.is_tripped() && undecided.all(|it| self.gate.deciding_configs(it).has_defaults())

@@ -13,22 +13,25 @@ impl DiffQuestion<'_, '_> {
     /// What the gate says and what was found, then what to know before reading the rows.
     pub(super) fn compose_headline(&self, answer: &DiffAnswer) -> Headline {
         let status = answer.verdict.status();
-        let mut line = self.describe_findings(answer);
-        if self.gate.is_about_risks() {
-            let verdict = match status {
-                AnswerStatus::Clear => "Passes",
-                AnswerStatus::Flagged => "Fails",
-                AnswerStatus::Unknown => "Cannot tell whether this passes",
-            };
-            line = format!("{verdict} --fail-on {}. {line}", self.gate);
-        }
+        let findings = self.describe_findings(answer);
+        let verdict = match status {
+            AnswerStatus::Clear => "Passes",
+            AnswerStatus::Flagged => "Fails",
+            AnswerStatus::Unknown => "Cannot tell whether this passes",
+        };
+        let verdict =
+            self.gate.is_about_risks().then(|| format!("{verdict} --fail-on {}.", self.gate));
         let emphasis = match status {
             AnswerStatus::Unknown => Emphasis::Warning,
             AnswerStatus::Flagged if self.gate.is_about_risks() => Emphasis::Error,
             AnswerStatus::Clear | AnswerStatus::Flagged => Emphasis::Calm,
         };
 
-        let mut headline = Headline::new(line, emphasis);
+        let mut headline = match (&self.sources.preview, verdict) {
+            (Some(preview), verdict) => preview.headline(verdict, findings, emphasis),
+            (None, Some(verdict)) => Headline::new(format!("{verdict} {findings}"), emphasis),
+            (None, None) => Headline::new(findings, emphasis),
+        };
         headline.push_all(self.describe_states(), Emphasis::Warning);
         if self.comparison.selection().is_cross_cluster && answer.has_rows() {
             let legend = "Lines with - are only in the first, lines with + only in the second.";
@@ -99,7 +102,7 @@ impl DiffQuestion<'_, '_> {
 
     /// `From TIME to TIME (58 offsets).`, or as much of that as is known.
     fn describe_period(&self) -> Option<String> {
-        if self.comparison.selection().is_cross_cluster {
+        if self.comparison.selection().is_cross_cluster || self.sources.preview.is_some() {
             return None;
         }
 

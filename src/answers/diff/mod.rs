@@ -11,12 +11,14 @@ mod headline;
 mod not_compared;
 mod notes;
 mod plan;
+mod preview;
 mod unknown_risks;
 mod unseen_configs;
 
 pub(crate) use gate::{FailOn, Gate};
 pub(crate) use notes::Shown;
 pub(crate) use plan::PlanAnswer;
+pub(crate) use preview::Preview;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
@@ -31,6 +33,8 @@ use crate::record::NoOpRecord;
 /// Where the two states come from, as far as that limits what they can prove.
 #[derive(Debug, Default)]
 pub(crate) struct Sources {
+    /// Set if the second state is only what a file of changes would lead to.
+    pub(crate) preview: Option<Preview>,
     /// What to call each state in a message.
     pub(crate) names: [String; 2],
     /// Whether they are two copies, each read to its end.
@@ -148,7 +152,9 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
     /// Answers from the totals of a run that has listed the changes.
     pub(crate) fn answer_from(&self, totals: Totals) -> DiffAnswer {
         let is_tripped = self.gate.is_tripped(&totals);
-        let mut verdict = Answer::of_check(is_tripped)
+        let preview = self.sources.preview.as_ref();
+        let is_refused = preview.is_some_and(|preview| !preview.refusals.is_empty());
+        let mut verdict = Answer::of_check(is_tripped || is_refused)
             .with_doubts(self.sources.doubt)
             .with_caveats(self.sources.dead_node.clone())
             .with_caveats(self.not_compared.iter().cloned())
@@ -160,6 +166,7 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
                 .with_caveats(self.find_possibly_dropped_retention());
         }
         verdict = verdict.with_caveats(self.files_in_use.clone());
+        verdict = verdict.with_caveats(preview.and_then(|preview| preview.left_out.clone()));
 
         // Even a change that was found may only be the effect of a lost record.
         if self.is_damaged() {

@@ -21,6 +21,10 @@ impl DiffQuestion<'_, '_> {
     /// The notes for a reader who has seen so much of the answer. They are not escaped.
     pub(crate) fn list_notes(&self, answer: &DiffAnswer, shown: Shown) -> Vec<String> {
         let mut notes = Vec::new();
+        if let (Some(preview), Shown::Rows) = (&self.sources.preview, shown) {
+            notes.extend(preview.notes());
+        }
+
         let is_replaced =
             self.sources.are_unrelated && !answer.is_tripped() && answer.verdict.is_unknown();
         // Whoever has asked for a comparison by name knows what it ignores.

@@ -1,11 +1,13 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
 pub mod expect;
+mod preview;
 #[cfg(any(feature = "cli", test))]
 pub(super) mod rows;
 mod unrated;
 mod unseen;
 
+pub(crate) use preview::{ScriptStep, TooManyDefaults};
 pub use unrated::UnratedChange;
 pub(crate) use unseen::DependentChanges;
 use unseen::UnseenTotals;
@@ -183,6 +185,7 @@ pub struct Comparison<'a> {
     selects_elections: bool,
     /// The `server.properties` of the nodes in the first and in the second state.
     server_properties: [&'a [ServerProperties]; 2],
+    undone_harms: Vec<preview::UndoneHarm>,
 }
 
 impl<'a> Comparison<'a> {
@@ -203,6 +206,7 @@ impl<'a> Comparison<'a> {
             has_whole_topics: !selection.is_exact(),
             selects_elections: selection.can_select_field(Kind::Partition, "leaderRecoveryState"),
             server_properties: [&[], &[]],
+            undone_harms: Vec::new(),
         }
     }
 
@@ -634,6 +638,7 @@ impl<'a> Comparison<'a> {
             if self.cannot_have_wanted_risk(&outcome) {
                 return Ok(());
             }
+            preview::leave_out_stand_ins(&mut outcome, self.images.after.stand_ins());
             if let Some(filter) = self.outcome_filter {
                 outcome = filter.apply(outcome);
             }
@@ -653,7 +658,8 @@ impl<'a> Comparison<'a> {
             .topic_default_outcomes()
             .into_iter()
             .chain(self.server_properties_outcomes())
-            .chain(self.outcomes_of_unknowns());
+            .chain(self.outcomes_of_unknowns())
+            .chain(self.undone_harms.iter().map(preview::UndoneHarm::to_outcome));
         for outcome in reported_keys.into_changes().chain(others) {
             count_and_emit((None, outcome))?;
         }

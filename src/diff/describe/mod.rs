@@ -55,7 +55,10 @@ impl<'a> Describer<'a> {
 
     /// What happened to the object, and why that is a risk if it is not evident.
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
-        let message = self.describe_change(change);
+        let mut message = self.describe_change(change);
+        if let Some(line) = change.undone_line {
+            message += &format!(" for a while, from line {line}");
+        }
         let has_own_clauses = change.difference.kind() == Kind::Partition
             && change.difference.action == Action::Changed;
         if change.is_unrated() && !has_own_clauses {
@@ -178,7 +181,10 @@ impl<'a> Describer<'a> {
             }
             Action::Removed => format!("deleted, with {former_size}"),
             Action::Recreated => {
-                let size = size(self.after, id);
+                let mut size = size(self.after, id).to_string();
+                if self.after.stand_ins().partition_counts.contains(&id) {
+                    size = "the default number".to_owned();
+                }
                 let mut message = format!(
                     "deleted and recreated: {former_size} before, {size} now; its records \
                      are lost"
@@ -208,10 +214,18 @@ impl<'a> Describer<'a> {
         };
         let mut message =
             counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
-        if let Some(first) = topic.partitions().next()
+        let stand_ins = image.stand_ins();
+        if stand_ins.partition_counts.contains(&id) {
+            message = "the default number of partitions".to_owned();
+        }
+        if stand_ins.replication_factors.contains(&id) {
+            message += ", the default replication factor";
+        } else if let Some(first) = topic.partitions().next()
             && let Ok(replicas) = first.list(BrokerList::Replicas)
         {
-            if topic.partitions().len() == 1 {
+            if topic.partitions().len() == 1 && stand_ins.placements.contains(&(id, 0)) {
+                message += &format!(", replication factor {}", replicas.len());
+            } else if topic.partitions().len() == 1 {
                 let brokers = Vec::from_iter(replicas.iter().map(i64::from));
                 message += &format!(" on {}", format_brokers(&brokers));
             } else {

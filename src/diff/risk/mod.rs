@@ -84,6 +84,8 @@ pub struct AssessedDifference {
     pub configs: Vec<AssessedDifference>,
     /// False if it may have any other risk, because a state itself is only partly known.
     pub is_fully_rated: bool,
+    /// In a preview, the line that makes this change, if a later one overrides it.
+    pub(crate) undone_line: Option<usize>,
 }
 
 impl AssessedDifference {

@@ -3,7 +3,8 @@
 use super::config_view::ConfigView;
 use super::topic_configs::compaction_premise;
 use super::{
-    Action, Assumption, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value,
+    Action, Assumption, Difference, MIN_SAFE_COPIES, Premise, RiskAssessor, RiskCode as R,
+    RiskList, Value,
 };
 use crate::base::ids::Uuid;
 use crate::base::lazy::get_or_init_parallel;
@@ -12,7 +13,7 @@ use crate::model::availability::coordinators::CoordinatorTopic;
 use crate::model::availability::{
     DirectoryChange, ElectionLoss, MIN_ISR_KEY, PastElection, highest_unseen_min_isr,
 };
-use crate::model::effective_configs::keys::MIN_ISR;
+use crate::model::effective_configs::keys::{DEFAULT_REPLICATION_FACTOR, MIN_ISR};
 use crate::model::effective_configs::{Config, ConfigSource, NO_NODE};
 use crate::model::known::{Known, KnownPartition, KnownState, NotKnown};
 use crate::model::{FieldChange, Id};
@@ -301,6 +302,9 @@ impl RiskAssessor<'_> {
     pub(super) fn assess_new_topic(&self, id: Uuid, found: &mut RiskList) -> Known<()> {
         let Some(topic) = self.after.topic(id)? else { return Ok(()) };
         let Some(partition) = topic.partitions().next() else { return Ok(()) };
+        if self.after.stand_ins().replication_factors.contains(&id) {
+            return self.assess_unseen_replication_factor(found);
+        }
         let replicas = partition.replica_count()?;
         found.add_if(replicas == 1 && self.has_brokers_for_safe_topic()?, R::SingleReplica);
 
@@ -319,6 +323,21 @@ impl RiskAssessor<'_> {
             }
             Ok(())
         }))
+    }
+
+    /// For the preview of a topic that gets a replication factor which no input shows.
+    fn assess_unseen_replication_factor(&self, found: &mut RiskList) -> Known<()> {
+        if self.has_brokers_for_safe_topic()? {
+            let configs = self.configs_after.effective();
+            let factors = configs.get_for_new_topics(DEFAULT_REPLICATION_FACTOR);
+            let premise = Premise::new(
+                Config::any(factors.map(|it| it.map_among([1, 3], |factor| *factor == 1))),
+                "the nodes' default.replication.factor is 1",
+                "the nodes' default.replication.factor is above 1",
+            );
+            found.add_where(&premise, R::SingleReplica);
+        }
+        Ok(())
     }
 
     /// Any replica may become the leader, and then applies its own broker's default.

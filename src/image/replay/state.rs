@@ -11,7 +11,7 @@ use crate::base::ids::Position;
 use crate::base::problem::{Defect, Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
-use crate::image::{Change, Image, Needs, Progress, Provenance};
+use crate::image::{Change, Image, Needs, Progress, Provenance, StandIns};
 use crate::log::writer::BatchWriter;
 use crate::log::{Break, HEADER_SIZE, Log, TrustMode};
 use crate::record::{self, ControlRecord, ParsedRecord, RecordBuilder};
@@ -167,31 +167,42 @@ impl State {
     /// cannot be encoded or applied.
     pub(crate) fn with_records(&self, records: &[RecordBuilder]) -> Option<Self> {
         let mut state = self.clone();
-        let image = &mut state.image;
         for builder in records {
-            let value = builder.to_bytes().ok()?;
-            let key = builder.control_key().ok()?;
-
-            // An image reads its values through handles.
-            let mut batch = Vec::new();
-            let Provenance { offset, epoch, time, .. } = image.provenance();
-            BatchWriter::new(offset, epoch, time).record(None, Some(&value)).write(&mut batch);
-            let buffer = image.log().buffers().add(batch);
-            let handle = RecordRef::new(buffer, Position(HEADER_SIZE as u64))?;
-
-            let Some(key) = key else {
-                image.apply(handle, &record::read(&value).ok()?.record).ok()?;
-                continue;
-            };
-            match record::read_control(&key, &value).ok()? {
-                ControlRecord::Voters(voters) => image.quorum.set_voters(handle, &voters),
-                ControlRecord::KRaftVersion(version) => {
-                    image.quorum.set_kraft_version(handle, version.kraft_version)
-                }
-                _ => return None,
-            };
+            state.apply_record(builder)?;
         }
         Some(state)
+    }
+
+    /// Applies one such record.
+    pub(crate) fn apply_record(&mut self, builder: &RecordBuilder) -> Option<()> {
+        let image = &mut self.image;
+        let value = builder.to_bytes().ok()?;
+        let key = builder.control_key().ok()?;
+
+        // An image reads its values through handles.
+        let mut batch = Vec::new();
+        let Provenance { offset, epoch, time, .. } = image.provenance();
+        BatchWriter::new(offset, epoch, time).record(None, Some(&value)).write(&mut batch);
+        let buffer = image.log().buffers().add(batch);
+        let handle = RecordRef::new(buffer, Position(HEADER_SIZE as u64))?;
+
+        let Some(key) = key else {
+            return image.apply(handle, &record::read(&value).ok()?.record).ok().map(drop);
+        };
+        match record::read_control(&key, &value).ok()? {
+            ControlRecord::Voters(voters) => image.quorum.set_voters(handle, &voters),
+            ControlRecord::KRaftVersion(version) => {
+                image.quorum.set_kraft_version(handle, version.kraft_version)
+            }
+            _ => return None,
+        };
+        Some(())
+    }
+
+    /// Marks the values of those records that Kafka would choose.
+    pub(crate) fn with_stand_ins(mut self, stand_ins: StandIns) -> Self {
+        self.image.stand_ins = Some(Arc::new(stand_ins));
+        self
     }
 
     /// What [`Self::with_defects_from`] supplied, in the order of [`Self::defects`]. Otherwise

@@ -3,7 +3,8 @@
 //! Kafka: `DynamicBrokerConfig`, and the validators of its configs.
 
 use super::{
-    ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, Scope, definition, exact_definition, valid_values,
+    ALLOW_EVERYONE_KEY, ConfigKey, SUPER_USERS_KEY, Scope, definition, exact_definition,
+    valid_values,
 };
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::releases::{NEWEST_RELEASE, Release, ReleaseRange};
@@ -109,6 +110,24 @@ pub(crate) fn why_broker_ignores(
         return Some("it has to be set per broker".to_owned());
     }
     valid_values::dynamic_value_error(exact_definition?, value, releases)
+}
+
+/// Returns why a request to set a config fails, or `None` unless that is certain in all of these
+/// releases. `config` is the definition of `key`, which may have a listener's prefix.
+pub(crate) fn why_change_is_refused(
+    config: &ConfigKey,
+    key: &str,
+    value: &str,
+    is_cluster_wide: bool,
+    releases: ReleaseRange,
+) -> Option<String> {
+    match (config.scope, config.exists_in_any(releases)) {
+        (Scope::Broker, true) => why_broker_ignores(key, value, is_cluster_wide, releases),
+        // Kafka: a broker takes a key that it does not know for that of a plugin.
+        (Scope::Broker, false) => None,
+        (_, true) => valid_values::resource_value_error(config, value, releases),
+        (_, false) => Some(format!("Kafka {} has no such config", releases.newest)),
+    }
 }
 
 #[cfg(test)]

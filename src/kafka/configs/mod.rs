@@ -18,7 +18,7 @@ pub(crate) use assumptions::{assumable_key, parse_assumptions};
 pub(crate) use dangerous::{DangerousConfig, risk_rank};
 pub(crate) use dynamic::{
     THREAD_COUNT_KEYS, UPDATE_MODES, can_resize_thread_pool, is_cluster_wide, update_mode,
-    why_broker_ignores,
+    why_broker_ignores, why_change_is_refused,
 };
 pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{

@@ -176,6 +176,25 @@ pub(super) fn dynamic_value_error(
     error_in(releases.newest)
 }
 
+/// Like [`dynamic_value_error`], for a config of a topic, a group or client metrics.
+pub(super) fn resource_value_error(
+    definition: &ConfigKey,
+    value: &str,
+    releases: ReleaseRange,
+) -> Option<String> {
+    // Only the ranges of topics are known, and those of other releases may be wider.
+    let has_known_ranges = definition.scope == Scope::Topic
+        && releases.oldest >= Release::new(3, 6)
+        && releases.newest <= NEWEST_RELEASE;
+    if !has_known_ranges {
+        return find_value_error(definition, value, &Validator::Anything);
+    }
+    if first_release_rejecting(definition.name, value) > Some(releases.oldest) {
+        return None;
+    }
+    topic_value_error(definition.name, value)
+}
+
 /// Whether a config provider supplies a value, or a part of it (KIP-421).
 // Kafka: ConfigTransformer replaces only ${PROVIDER:KEY} and ${PROVIDER:PATH:KEY}.
 pub(crate) fn has_provider_variable(value: &str) -> bool {

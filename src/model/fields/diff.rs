@@ -141,6 +141,11 @@ pub(crate) fn compare_secrets(
     (log, record): (&Log, RecordRef),
     (other_log, other_record): (&Log, RecordRef),
 ) -> Option<SecretChange> {
+    // Only a preview has a record that is in no batch, and it always sets a new secret.
+    if std::ptr::eq(log, other_log) && log.batch_of_record(other_record).is_none() {
+        return Some(SecretChange::SET_AGAIN);
+    }
+
     let mut versions = [
         (log, record, log.origin(record)?),
         (other_log, other_record, other_log.origin(other_record)?),

@@ -49,6 +49,10 @@ impl<'a> KnownImage<'a> {
         Self { image }
     }
 
+    pub(crate) fn stand_ins(self) -> &'a crate::image::StandIns {
+        self.image.stand_ins()
+    }
+
     #[inline]
     fn unknown_if(self, is_unknown: impl FnOnce(&'a Unknowns) -> bool) -> Known<()> {
         if self.image.unknowns().is_some_and(is_unknown) { Err(NotKnown) } else { Ok(()) }

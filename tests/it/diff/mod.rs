@@ -10,6 +10,7 @@ mod folding;
 mod gates;
 mod meanings;
 mod passwords;
+mod preview;
 mod properties;
 mod queries;
 pub(crate) mod recipes;

@@ -10,7 +10,7 @@ const ROWS: &[&[&str]] = &[
     &["base", "source", "record", "log"],
     &["kafka", "image"],
     &["model", "query", "diff", "history"],
-    &["evidence", "predict", "diagnosis", "server_log", "plan", "answers"],
+    &["evidence", "predict", "preview", "diagnosis", "server_log", "plan", "answers"],
     &["export", "recover", "render"],
     &["tui", "cli"],
 ];

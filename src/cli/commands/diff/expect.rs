@@ -1,41 +1,45 @@
 //! `diff --expect`: reads the plan, and prints how the changes depart from it.
 
+use super::change_file::{self, Script, describe_error};
 use super::{DiffArgs, DiffFormat, DiffInputs, Run, defects_of_both, json};
 use crate::answers::diff::PlanAnswer;
-use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::text::{Escaped, Thousands, reject_utf16};
+use crate::base::text::Thousands;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
+use crate::cli::flags::GlobalArgs;
 use crate::cli::output::console::Console;
 #[cfg(test)]
 use crate::diff::expect::DeviationKind;
-use crate::diff::expect::{Deviation, ExpectedChanges, PlanError, PlanReport, check_plan};
+use crate::diff::expect::{Deviation, ExpectedChanges, PlanReport, check_plan};
 use crate::diff::{RiskCode, Totals, is_reversed};
 use crate::model::{ObjectKey, Value};
+use crate::preview::ChangeFile;
 use crate::render::formats::caveats::{CaveatColumns, Caveats};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::{Page, Row, Tone};
-use crate::source::{open_stdin, open_stream};
-use encoding_rs_io::DecodeReaderBytesBuilder;
 use itertools::Itertools as _;
 use serde::Serialize;
-use std::io::{self, Read, Write};
-use std::path::{Path, PathBuf};
+use std::io::{self, Write};
+use std::path::PathBuf;
 
-/// A reassignment of two million partitions has about a fifth of this.
-const MAX_PLAN_BYTES: u64 = 1 << 30;
-/// This much is checked first, so that a file that is no plan is refused at once.
-const START_BYTES: u64 = 64 << 10;
 /// Without `-v`, the text has this many rows of each kind.
 const MAX_ROWS_PER_KIND: usize = 20;
 
 pub(super) struct PlanFile {
     path: PathBuf,
-    changes: ExpectedChanges,
+    plan: Plan,
+}
+
+enum Plan {
+    Changes(ExpectedChanges),
+    Commands(Script),
 }
 
 /// Reads the plan, if there is one, and makes `settings` the default selection.
-pub(super) fn prepare(args: &mut DiffArgs) -> Result<Option<PlanFile>, Failure> {
+pub(super) fn prepare(
+    args: &mut DiffArgs,
+    flags: &GlobalArgs,
+) -> Result<Option<PlanFile>, Failure> {
     let Some(path) = args.expect.clone() else { return Ok(None) };
     if args.format == DiffFormat::Commands {
         return Err(usage_error("--expect cannot be used with -o commands"));
@@ -50,42 +54,14 @@ pub(super) fn prepare(args: &mut DiffArgs) -> Result<Option<PlanFile>, Failure> 
         args.selection.only.push("settings".to_owned());
     }
 
-    let changes = read_plan(&path)?;
-    Ok(Some(PlanFile { path, changes }))
-}
-
-fn read_plan(path: &Path) -> Result<ExpectedChanges, Failure> {
-    let unreadable = |error| Error::new(ErrorKind::Io(error), Location::file(path));
-    let invalid = |error| describe_error(path, &error);
-    let file = if path == Path::new("-") { open_stdin() } else { open_stream(path) };
-    let file = file.map_err(unreadable)?;
-    let file_len = file.metadata().map_err(unreadable)?.len();
-
-    // `diff -o jsonl > FILE` writes UTF-16 in Windows PowerShell.
-    let mut input = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(file);
-    let mut bytes = Vec::new();
-    input.by_ref().take(START_BYTES).read_to_end(&mut bytes).map_err(unreadable)?;
-    reject_utf16(&bytes).map_err(unreadable)?;
-    if bytes.len() as u64 == START_BYTES {
-        ExpectedChanges::check_start(&bytes).map_err(invalid)?;
-    }
-
-    if file_len <= MAX_PLAN_BYTES {
-        let mut rest = input.take(MAX_PLAN_BYTES - bytes.len() as u64);
-        rest.read_to_end(&mut bytes).map_err(unreadable)?;
-        if rest.into_inner().read(&mut [0]).map_err(unreadable)? == 0 {
-            return ExpectedChanges::parse(&bytes).map_err(invalid);
-        }
-    }
-    Err(Failure::Other {
-        message: format!("{} is larger than 1 GiB", Escaped(&path.display().to_string())),
-        hint: Some("split the plan, and check each part with --only or an object".to_owned()),
-    })
-}
-
-fn describe_error(path: &Path, error: &PlanError) -> Failure {
-    let message = Escaped(&format!("{}, {error}", path.display())).to_string();
-    Failure::Other { message, hint: error.help().map(str::to_owned) }
+    let bytes = change_file::read(&path, ChangeFile::is_script)?;
+    let plan = if ChangeFile::is_script(&bytes) {
+        args.needs_known_state = true;
+        Plan::Commands(Script::parse(&path, &bytes, flags)?)
+    } else {
+        Plan::Changes(ExpectedChanges::parse(&bytes).map_err(|it| describe_error(&path, it))?)
+    };
+    Ok(Some(PlanFile { path, plan }))
 }
 
 pub(super) fn run(run: &Run<'_>, plan: &PlanFile, console: &mut Console<'_>) -> CommandResult {
@@ -103,8 +79,15 @@ pub(super) fn run(run: &Run<'_>, plan: &PlanFile, console: &mut Console<'_>) -> 
         });
     }
     let reveal = ctx.flags.reveal;
-    let report = check_plan(&plan.changes, comparison, question.has_complete_states(), reveal)
-        .map_err(|error| describe_error(&plan.path, &error))?;
+    let changes = match &plan.plan {
+        Plan::Changes(changes) => changes,
+        Plan::Commands(script) => {
+            let first = &inputs.before;
+            &script.rehearse(&first.state, &first.server_properties)?.to_plan(&first.state)
+        }
+    };
+    let report = check_plan(changes, comparison, question.has_complete_states(), reveal)
+        .map_err(|error| describe_error(&plan.path, error))?;
     let answer = question.answer_to_plan(&report);
     ctx.note_caveats(answer.verdict.caveats());
     for note in question.describe_damage(&Totals::default()) {

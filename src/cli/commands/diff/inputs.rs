@@ -1,6 +1,8 @@
 //! The two states that `diff` compares.
 
+use super::change_file::Script;
 use super::{DiffArgs, DiffFormat};
+use crate::answers::diff::Preview;
 use crate::answers::diff::Sources;
 use crate::answers::input::InputDoubts;
 use crate::base::caveat::{Caveat, CaveatCode};
@@ -17,6 +19,7 @@ use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::{Needs, State, available_ranges};
 use crate::log::{FileGroups, Moment, ServerProperties};
 use crate::model::Id;
+use crate::preview::Rehearsal;
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -35,6 +38,8 @@ pub(super) struct DiffInput<'a> {
     /// Whether those that were given replace the ones that were copied. A given file is from today,
     /// and in place of an earlier one it would hide what has changed.
     prefers_given_files: bool,
+    /// The file of changes that would lead to this state, if it is only a preview.
+    script: Option<PathBuf>,
     ctx: &'a Context,
 }
 
@@ -62,6 +67,7 @@ impl<'a> DiffInput<'a> {
             given,
             rivals,
             prefers_given_files,
+            script: None,
             ctx,
         };
         input.server_properties = input.with_given_files(copied);
@@ -176,6 +182,9 @@ impl<'a> DiffInput<'a> {
 /// The path, and the point in time as far as it is known.
 impl fmt::Display for DiffInput<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(script) = &self.script {
+            return write!(f, "{}, which was not run", script.display());
+        }
         let end = self.state.image().provenance();
         write!(f, "{}", self.path.display())?;
         if end.offset.0 >= 0 {
@@ -264,9 +273,9 @@ impl DiffArgs {
 
 /// Each state is read without regard to the path of the other.
 fn request_for(path: &Path, args: &DiffArgs, ctx: &Context) -> InputRequest {
-    // A script cannot restore a value that is unknown.
-    let needs =
-        if args.format == DiffFormat::Commands { Needs::Everything } else { Needs::Nothing };
+    // A script cannot restore a value that is unknown, and its effect on one is unknown too.
+    let needs_everything = args.format == DiffFormat::Commands || args.needs_known_state;
+    let needs = if needs_everything { Needs::Everything } else { Needs::Nothing };
     let mut own_file_groups = None;
     if !args.has_older_snapshot {
         let options = ctx.log_options(&InputRequest::default());
@@ -288,6 +297,8 @@ pub(super) struct DiffInputs<'a> {
     /// What puts the selected part of either state in doubt.
     pub(super) doubts: InputDoubts,
     damage: Vec<Damage>,
+    /// Set if the second state is only what a file of changes would lead to.
+    pub(super) preview: Option<Preview>,
 }
 
 impl<'a> DiffInputs<'a> {
@@ -399,9 +410,56 @@ impl<'a> DiffInputs<'a> {
             are_unrelated: compares_by_name && !args.by_name,
             coverage_gaps: gaps,
             doubts: InputDoubts::default(),
+            preview: None,
         };
         inputs.add_doubts(selection);
         Ok(inputs)
+    }
+
+    /// Reads one state, and makes the second from it.
+    pub(super) fn load_preview(
+        args: &'a DiffArgs,
+        selection: &Selection,
+        script: &Script,
+        ctx: &'a Context,
+    ) -> Result<(Self, Rehearsal), Failure> {
+        let path = &args.paths[0];
+        let request = request_for(path, args, ctx);
+        let from = resolve_period(args.from, None, path, &request, ctx)?.from;
+        let from = settle_before(args.from, from, path, &request, ctx);
+        let request = request.with_moment(from);
+        let state = ctx.read_unchecked_state(path, &request)?;
+        let given = ctx.given_configs_for(state.image());
+        let before = DiffInput::new(path, state, given, true, request, ctx);
+        before.require_records()?;
+
+        let rehearsal = script.rehearse(&before.state, &before.server_properties)?;
+        let after = DiffInput {
+            state: rehearsal.state.clone(),
+            request: before.request.clone(),
+            server_properties: before.server_properties.clone(),
+            given: before.given.clone(),
+            rivals: before.rivals.clone(),
+            script: Some(script.path.clone()),
+            ..before
+        };
+        let coverage_gaps = Vec::from_iter(before.gap_at_end(from, true));
+        for gap in &coverage_gaps {
+            ctx.queue_note(gap.to_string());
+        }
+
+        let mut inputs = Self {
+            before,
+            after,
+            compares_by_name: false,
+            are_unrelated: false,
+            coverage_gaps,
+            doubts: InputDoubts::default(),
+            damage: Vec::new(),
+            preview: Some(Preview::new(script.path.display().to_string(), &rehearsal)),
+        };
+        inputs.add_doubts(selection);
+        Ok((inputs, rehearsal))
     }
 
     fn add_doubts(&mut self, selection: &Selection) {
@@ -428,11 +486,13 @@ impl<'a> DiffInputs<'a> {
         }
 
         // Of one cluster, the first state is meant to be old.
-        let mut dead_node = self.after.find_dead_node(args.to);
+        let is_preview = self.preview.is_some();
+        let mut dead_node = self.after.find_dead_node(if is_preview { args.from } else { args.to });
         if dead_node.is_none() && self.compares_by_name {
             dead_node = self.before.find_dead_node(args.from);
         }
         Sources {
+            preview: self.preview.clone(),
             dead_node,
             disputed_configs,
             nodes_with_rival_files: sides
@@ -440,11 +500,15 @@ impl<'a> DiffInputs<'a> {
                 .flat_map(DiffInput::nodes_with_rival_files)
                 .collect(),
             names: sides.map(|input| input.path.display().to_string()),
-            are_whole_copies: args.from.is_none() && args.to.is_none(),
+            are_whole_copies: args.from.is_none() && args.to.is_none() && !is_preview,
             are_unrelated: self.are_unrelated,
             has_gaps: !self.coverage_gaps.is_empty(),
             doubt: self.doubts.doubt(),
-            possible_files: sides.map(DiffInput::possible_server_properties),
+            possible_files: if is_preview {
+                Default::default()
+            } else {
+                sides.map(DiffInput::possible_server_properties)
+            },
         }
     }
 

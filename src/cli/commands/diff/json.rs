@@ -2,6 +2,7 @@
 
 use super::DiffInputs;
 use crate::answers::diff::DiffAnswer;
+use crate::answers::diff::Preview;
 use crate::diff::{self, Risk};
 use crate::evidence::CopyIdentity;
 use crate::history::EventSubject;
@@ -17,6 +18,9 @@ use std::num::NonZeroU64;
 pub(super) struct DocumentHeader<'a> {
     before: CopyIdentity,
     after: CopyIdentity,
+    /// Set with `--preview`. `after` then says the same as `before`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preview: Option<Preview>,
     /// The states are from different clusters, so IDs, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
@@ -39,6 +43,7 @@ impl<'a> DocumentHeader<'a> {
         Self {
             before,
             after,
+            preview: inputs.preview.clone(),
             by_name: *compares_by_name,
             masked: inputs.is_masked(),
             caveats,
@@ -74,6 +79,9 @@ pub(super) struct Change<'a> {
     /// same, or `possible`.
     #[serde(skip_serializing_if = "Option::is_none")]
     unrated: Option<&'static str>,
+    /// In a preview, the line that makes this change. A later one overrides it, but too late.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    undone_line: Option<usize>,
     /// The record that last set it in the first state.
     #[serde(skip_serializing_if = "Option::is_none")]
     before_origin: Option<OriginJson>,
@@ -136,6 +144,7 @@ impl<'a> Change<'a> {
             risks: change.risks.iter().map(risk).collect(),
             possible_risks: change.possible_risks.iter().map(risk).collect(),
             unrated: change.is_unrated().then_some("certain"),
+            undone_line: change.undone_line,
             before_origin: difference
                 .before_record
                 .and_then(|record| OriginJson::from_record(before, record)),

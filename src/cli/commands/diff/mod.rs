@@ -1,5 +1,6 @@
 //! `diff`: what differs between two states.
 
+mod change_file;
 mod checks;
 mod expect;
 mod inputs;
@@ -41,7 +42,8 @@ Examples:
   kraftlens diff before after 'topic:pay*' --only settings
   kraftlens diff prod standby --by-name --only topics,acls --ignore 'topic:__*'
   kraftlens diff before after --where 'field = leader' --count-by after
-  kraftlens diff before after --expect ticket.jsonl
+  kraftlens diff before --preview change.sh --fail-on high
+  kraftlens diff before after --expect change.sh
   kraftlens diff before after -o commands > revert.sh";
 
 /// Show what changed between two states
@@ -64,6 +66,10 @@ pub(crate) struct DiffArgs {
     #[arg(skip)]
     has_older_snapshot: bool,
 
+    /// Whether commands are applied to a state, which must then be fully known.
+    #[arg(skip)]
+    needs_known_state: bool,
+
     /// Offset or time of the first state, or last-healthy
     #[arg(long, value_name = "WHEN", value_parser = parse_start, allow_hyphen_values = true)]
     from: Option<MomentSpec>,
@@ -80,7 +86,15 @@ pub(crate) struct DiffArgs {
     #[arg(default_value = "any", hide_default_value = true)]
     fail_on: Vec<FailOn>,
 
-    /// Exit with 0 only for exactly these changes: a diff's -o jsonl, or a reassignment
+    /// Rate these admin commands, or this reassignment, without running anything
+    ///
+    /// Compares PATH with what it would be after FILE, which has up to 16 MiB of kafka-topics,
+    /// kafka-configs and kafka-acls commands. Exits with 1 if Kafka would refuse one, whatever
+    /// --fail-on says, and with 2 if a line cannot be rated.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["expect", "to", "by_name"])]
+    preview: Option<PathBuf>,
+
+    /// Exit with 0 only for exactly these changes: commands, a reassignment or a diff's -o jsonl
     #[arg(long, value_name = "FILE", conflicts_with_all = ["fail_on", "exact", "by_name"])]
     expect: Option<PathBuf>,
 
@@ -153,12 +167,20 @@ enum DiffFormat {
 pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let mut args = args.with_object()?;
     let query = &query::parse(&args)?;
-    let plan = expect::prepare(&mut args)?;
+    let plan = expect::prepare(&mut args, &ctx.flags)?;
+    let script = change_file::prepare_preview(&mut args, &ctx.flags)?;
     let args = &args;
     let (terms, risks) = args.selection.split_off_risks()?;
     let selection = terms.parse()?;
     let is_exact = args.exact || selection.is_exact();
-    let inputs = ctx.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, ctx)?);
+    let (inputs, rehearsal) = match &script {
+        Some(script) => {
+            let (inputs, rehearsal) = DiffInputs::load_preview(args, &selection, script, ctx)?;
+            (inputs, Some(ctx.leak_if_exiting(rehearsal)))
+        }
+        None => (DiffInputs::load(args, &selection, is_exact, ctx)?, None),
+    };
+    let inputs = ctx.leak_if_exiting(inputs);
     let before = &inputs.before.state;
     let after = &inputs.after.state;
     let selection = Selection {
@@ -182,6 +204,10 @@ pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> 
             &inputs.after.server_properties,
         )
         .with_risk_filter(risks);
+    if let Some((script, rehearsal)) = script.as_ref().zip(rehearsal.as_ref()) {
+        let with_harms = rehearsal.add_undone_harms(comparison);
+        comparison = with_harms.map_err(|it| change_file::describe_error(&script.path, it))?;
+    }
     if ctx.flags.include_damaged {
         comparison = comparison.include_hidden_by_damage();
     }
@@ -281,7 +307,7 @@ impl Run<'_> {
     /// Like diff(1), it prints nothing for a script if there is no difference.
     fn print_text(&self, console: &mut Console<'_>) -> io::Result<(DiffAnswer, Shown)> {
         let (answer, summary) = self.answer_for_page();
-        if !answer.has_rows() && !console.is_terminal {
+        if !answer.has_rows() && !console.is_terminal && self.inputs.preview.is_none() {
             return Ok((answer, Shown::Rows));
         }
         text::print(self, &answer, summary.as_deref(), console)?;

@@ -16,13 +16,14 @@ use std::collections::BTreeMap;
 const MAX_ENTRY_BYTES: usize = 16 << 20;
 
 /// The keys of the document of `diff -o json`, and a comment. Only the first says what is planned.
-const DOCUMENT_KEYS: [&str; 19] = [
+const DOCUMENT_KEYS: [&str; 20] = [
     "changes",
     "comment",
     "version",
     "before",
     "after",
     "byName",
+    "preview",
     "masked",
     "gaps",
     "contradictions",
@@ -41,6 +42,12 @@ const REASSIGNMENT_KEYS: [&str; 3] = ["partitions", "version", "comment"];
 const ASSIGNMENT_KEYS: [&str; 5] = ["topic", "partition", "replicas", "log_dirs", "comment"];
 
 type RawObject<'t> = BTreeMap<String, &'t RawValue>;
+
+/// Whether nothing but comments comes before the first JSON value, if there is any.
+pub(crate) fn is_json(bytes: &[u8]) -> bool {
+    // A script may begin with `[ -f x ]` or `{ cmd; }`, and is then refused as JSON.
+    skip_filler(bytes).first().is_none_or(|first| b"{[".contains(first))
+}
 
 impl ExpectedChanges {
     /// Reads a plan. An empty one means that nothing may change.

@@ -48,6 +48,7 @@ pub fn check_plan(
     for (index, change) in plan.changes.iter().enumerate() {
         judge.check_planned(index, change).map_err(|mistake| mistake.at(change.place))?;
     }
+    judge.report.deviations.extend(plan.refusals.iter().map(describe_refusal));
     Ok(judge.finish())
 }
 
@@ -260,7 +261,10 @@ impl Judge<'_, '_> {
 
     fn check_spelling(&self, change: &ExpectedChange) -> Result<(), Mistake> {
         let has_many = self.report.planned - self.report.as_planned > MAX_SPELL_CHECKED_CHANGES;
-        if change.source == Source::Diff || !self.has_all_records || has_many {
+        if matches!(change.source, Source::Diff | Source::Script)
+            || !self.has_all_records
+            || has_many
+        {
             return Ok(());
         }
         let creates_topic = |name: &str| {
@@ -323,6 +327,20 @@ impl Judge<'_, '_> {
         }
         self.report.deviations.sort_by_key(|it| (it.kind, it.risk.is_none(), it.risk));
         self.report
+    }
+}
+
+fn describe_refusal((line, reason): &(usize, String)) -> Deviation {
+    Deviation {
+        kind: DeviationKind::Missing,
+        key: ObjectKey { kind: "command", object: "command".to_owned(), ..ObjectKey::default() },
+        subject: "a command".to_owned(),
+        summary: format!("Kafka would refuse it in the first state: {reason}"),
+        field: None,
+        planned: None,
+        actual: None,
+        risk: None,
+        line: Some(*line),
     }
 }
 

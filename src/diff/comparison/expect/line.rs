@@ -50,7 +50,7 @@ pub(super) fn read_line(entry: &Entry, place: Place) -> Result<Vec<ExpectedChang
 
     let (kind, name) = Target::split(object)?;
     let action = read_action(entry)?;
-    if kind.is_volatile() || action == Some(Action::IdChanged) {
+    if kind.is_volatile() || action == Some(Action::IdChanged) || entry.contains_key("undoneLine") {
         return Ok(Vec::new());
     }
     let mut written = written_fields(entry, kind)?;

@@ -9,12 +9,15 @@ mod judge;
 mod line;
 mod planned;
 mod report;
+mod script;
 mod sighting;
 mod target;
 mod values;
 
+pub(crate) use file::is_json;
 pub use judge::check_plan;
 pub use report::{Deviation, DeviationKind, PlanReport};
+pub(crate) use script::Assignment;
 
 use crate::diff::Action;
 use crate::model::Value;
@@ -27,6 +30,8 @@ use target::Target;
 pub struct ExpectedChanges {
     changes: Vec<ExpectedChange>,
     index_by_target: BTreeMap<Target, usize>,
+    /// The lines of a script that Kafka would refuse in the first state, each with the reason.
+    refusals: Vec<(usize, String)>,
 }
 
 #[derive(Debug)]
@@ -58,6 +63,8 @@ enum Source {
     Person,
     /// Kafka's file, which may also list partitions that are already in place.
     Reassignment,
+    /// The preview of admin commands.
+    Script,
 }
 
 /// A position in a plan. Both numbers start at 1, and the column counts bytes.
@@ -86,6 +93,10 @@ pub struct PlanError {
 }
 
 impl PlanError {
+    pub(crate) fn place_and_message(&self) -> (String, String) {
+        (self.place.to_string(), self.mistake.message.clone())
+    }
+
     /// What to do about it.
     pub fn help(&self) -> Option<&str> {
         self.mistake.help.as_deref()

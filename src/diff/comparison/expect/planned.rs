@@ -5,6 +5,7 @@ use super::sighting::{Blindness, Sighting, States};
 use super::target::Target;
 use super::values::{describe_value, is_as_planned};
 use super::{ExpectedChange, ExpectedField, Source};
+use crate::base::text::shell_quote;
 use crate::diff::Action;
 use crate::model::known::{Known, NotKnown};
 use crate::model::{Kind, Value};
@@ -160,12 +161,20 @@ impl Planned<'_> {
         if new.is_unknown() || (old.is_unknown() && !self.is_reassignment()) {
             return report(DeviationKind::Unknown, UNKNOWN_PAST.to_owned());
         }
+        if is_new_value_right == Err(NotKnown) && self.change.source == Source::Script {
+            return report(DeviationKind::Unknown, self.describe_password());
+        }
         if is_new_value_right == Err(NotKnown) {
             let summary = "the new value is a secret, and cannot be compared; to accept any \
                 value, give only the object and its action";
             return report(DeviationKind::Unknown, summary.to_owned());
         }
         None
+    }
+
+    fn describe_password(&self) -> String {
+        let object = self.target().to_string();
+        format!("a secret is never compared; check it, and add --ignore {}", shell_quote(&object))
     }
 
     fn is_as_planned(
@@ -196,6 +205,14 @@ impl Planned<'_> {
         if self.states.are_masked() && sighting.has_secret() && !comes_or_goes {
             let summary = "an input is masked, and does not show whether the secret changed";
             return self.deviation(DeviationKind::Unknown, summary.to_owned());
+        }
+
+        // A script may set a config to the secret that it already has.
+        let sets_secret = self.fields.iter().any(|it| matches!(it.after, Some(Value::Secret(_))));
+        let is_config_of_script =
+            self.change.source == Source::Script && self.target().kind() == Kind::Config;
+        if is_config_of_script && sets_secret && exists {
+            return self.deviation(DeviationKind::Unknown, self.describe_password());
         }
 
         let has_one_value = self.fields.iter().any(|it| matches!(&*it.name, "value" | "level"));

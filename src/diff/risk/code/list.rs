@@ -362,6 +362,7 @@ impl RiskList {
             dependence: Dependence { outcomes, ..self.dependence },
             configs: Vec::new(),
             is_fully_rated,
+            undone_line: None,
         };
         change.settle_conditions();
         change

@@ -75,11 +75,7 @@ impl<'a> StepRater<'a> {
     ) -> bool {
         let mut is_safe = true;
         for running in &mut self.running {
-            for (key, value) in steps {
-                running.configs_after.edit(resource, key, *value);
-            }
-            running.inherited_effects = Default::default();
-            running.cleanup_groups.take();
+            running.take_config_steps(resource, steps);
             is_safe &= steps.iter().all(|step| running.is_safe_step(resource, *step) == Ok(true));
         }
 
@@ -97,6 +93,19 @@ impl<'a> StepRater<'a> {
 }
 
 impl RiskAssessor<'_> {
+    /// Makes these changes to its second state.
+    pub(in crate::diff) fn take_config_steps(
+        &mut self,
+        resource: &ConfigResource,
+        steps: &[ConfigStep<'_>],
+    ) {
+        for (key, value) in steps {
+            self.configs_after.edit(resource, key, *value);
+        }
+        self.inherited_effects = Default::default();
+        self.cleanup_groups.take();
+    }
+
     fn is_safe_step(&self, resource: &ConfigResource, (key, value): ConfigStep<'_>) -> Known<bool> {
         let kind = ConfigResourceType(resource.kind);
         let is_about_retention = decides_what_is_kept(kind, key);

@@ -12,6 +12,8 @@ pub(crate) const RETENTION_MS: Key<Limit> = Key::of_topic("retention.ms");
 pub(crate) const RETENTION_BYTES: Key<Limit> = Key::of_topic("retention.bytes");
 
 pub(crate) const BROKER_RACK: Key<Option<String>> = Key::of_node("broker.rack");
+pub(crate) const NUM_PARTITIONS: Key<i32> = Key::of_node("num.partitions");
+pub(crate) const DEFAULT_REPLICATION_FACTOR: Key<i32> = Key::of_node("default.replication.factor");
 /// Empty if no authorizer is enabled.
 pub(crate) const AUTHORIZER: Key<String> = Key::of_node("authorizer.class.name");
 pub(crate) const SUPER_USERS: Key<SuperUsers> = Key::of_node(configs::SUPER_USERS_KEY);

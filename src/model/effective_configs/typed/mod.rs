@@ -17,8 +17,10 @@ use super::{ConfigChain, ConfigLink, ConfigSource, DEFAULT_DURATION_MS};
 use super::{EffectiveConfigs, NO_NODE, Setting};
 use crate::image::Topic;
 use crate::kafka::configs::{self, Scope, has_provider_variable};
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_secret_static_config;
 use crate::log::ServerProperties;
+use crate::model::nodes::possible_releases;
 use itertools::Itertools as _;
 use keys::{AUTHORIZER, ConfigType, Key, STANDARD_AUTHORIZER};
 use std::sync::Arc;
@@ -94,6 +96,31 @@ impl<'a> EffectiveConfigs<'a> {
             (None, Some(_)) => Some(described),
             (None, None) => [in_file, described].into_iter().find(is_set),
         }
+    }
+
+    /// A default for the size of new topics, on each node that may be the one to apply it.
+    pub(crate) fn get_for_new_topics(&self, key: Key<i32>) -> impl Iterator<Item = Config<i32>> {
+        let image = self.image;
+        let mut controllers = Vec::from_iter(image.quorum().voter_ids().iter().map(|id| id.0));
+        if controllers.is_empty() {
+            controllers.extend(image.cluster().controllers().keys());
+        }
+        if controllers.is_empty() {
+            controllers.push(NO_NODE);
+        }
+
+        // Kafka: from 4.3 on, the broker that forwards the request fills in what it sets (KIP-1211).
+        let of_brokers = image.cluster().brokers().keys().filter_map(move |&id| {
+            if possible_releases(image, id).newest < Release::new(4, 3) {
+                return None;
+            }
+            let value = self.get(key, id);
+            let chain = self.chain(id, key.name);
+            let is_set =
+                chain.winner().is_some_and(|it| it.setting.source != ConfigSource::Default);
+            (is_set || value.known().is_none()).then_some(value)
+        });
+        controllers.into_iter().map(move |id| self.get(key, id)).chain(of_brokers)
     }
 
     /// The value of a topic config on one broker.
