@@ -70,7 +70,11 @@ impl Preview {
     }
 
     fn describe_time(&self) -> String {
-        if self.time.0 < 0 { "an unknown time".to_owned() } else { HumanTime(self.time).to_string() }
+        if self.time.0 < 0 {
+            "an unknown time".to_owned()
+        } else {
+            HumanTime(self.time).to_string()
+        }
     }
 
     fn describe_refused(&self) -> Option<String> {

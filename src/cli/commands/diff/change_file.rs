@@ -61,7 +61,10 @@ pub(super) fn describe_error(path: &Path, error: impl Into<PreviewError>) -> Fai
 }
 
 /// Reads the file of `--preview`, if there is one.
-pub(super) fn prepare_preview(args: &mut DiffArgs, flags: &GlobalArgs) -> Result<Option<Script>, Failure> {
+pub(super) fn prepare_preview(
+    args: &mut DiffArgs,
+    flags: &GlobalArgs,
+) -> Result<Option<Script>, Failure> {
     let Some(path) = &args.preview else { return Ok(None) };
     if args.format == DiffFormat::Commands {
         return Err(usage_error("--preview cannot be used with -o commands: nothing has changed"));
