@@ -1,4 +1,4 @@
-"""Times kraftlens on large clusters of many shapes, and prints the tables of docs/performance.md.
+"""Times kraftlens on large clusters of many shapes, and prints the tables of the docs on speed.
 
 Each result is a ratio of two measurements of the same run. The measurements go to stderr.
 A missed goal is reported, but only a crash fails the run: times depend on what else is running.
