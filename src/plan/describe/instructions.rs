@@ -21,6 +21,8 @@ pub(crate) struct Instruction {
     pub(crate) asks_for_backup: bool,
     /// Whether nothing may delay it, not even the question whether the files are copies.
     pub(crate) is_urgent: bool,
+    /// The problem that it is the advice for.
+    pub(crate) cause_index: Option<usize>,
     uses_save_dir: bool,
     effect: Effect,
 }
@@ -95,6 +97,7 @@ impl Assessment {
                 commands: Vec::new(),
                 asks_for_backup: false,
                 is_urgent: false,
+                cause_index: None,
                 uses_save_dir: false,
                 effect: Effect::None,
             });
@@ -284,6 +287,7 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
         commands,
         asks_for_backup,
         is_urgent,
+        cause_index: step.cause_index(),
         uses_save_dir,
         effect,
     }
@@ -315,6 +319,7 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
         commands,
         asks_for_backup,
         is_urgent: false,
+        cause_index: None,
         uses_save_dir,
         effect,
     }

@@ -106,6 +106,10 @@ impl Summary {
         /// The place, and what Kafka would do.
         const MAIN_EVIDENCE_ROWS: usize = 2;
         if self.keeps_facts && self.drop_later_steps() {
+            // The line of advice has the first step, and the footer points to the others.
+            if self.steps.len() == 1 {
+                self.steps.clear();
+            }
             return true;
         }
         if self.drop_fact(Priority::Low) {
@@ -306,7 +310,7 @@ struct Advice {
 
 /// Half a plan must not be taken for all of it.
 fn with_pointer_to_rest(mut rows: Vec<Row>) -> Vec<Row> {
-    rows.push(Row::prose("help:", "More steps follow. Read them in `kraftlens audit` first."));
+    rows.push(Row::prose("help:", "For the remaining steps, run `kraftlens audit`."));
     rows
 }
 

@@ -2,9 +2,10 @@
 
 use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{Detail, capitalize};
+use crate::diagnosis::Scope;
 use crate::plan::{
-    Assessment, Condition, IF_DATA_IS_LOST, Instruction, InstructionOptions, SEE_LAST_RESORTS,
-    Safety, describe_fix, with_condition,
+    Action, Assessment, Condition, IF_DATA_IS_LOST, Instruction, InstructionOptions,
+    SEE_LAST_RESORTS, Safety, describe_fix, with_condition,
 };
 use crate::render::{Block, Page, Row, Tone};
 use itertools::Itertools as _;
@@ -66,7 +67,15 @@ pub(super) fn first_step_rows(
 ) -> Vec<Row> {
     let mut instructions = assessment.instructions(options);
     instructions.truncate(1);
-    numbered_rows(assessment, instructions, "help:")
+    let mut rows = numbered_rows(assessment, instructions, "help:");
+
+    // Another audit changes nothing, whichever files were passed.
+    if let Some(Action::AuditWithVoters { .. } | Action::AuditWithBrokers { .. }) =
+        assessment.plan.steps.first().map(|step| &step.action)
+    {
+        rows.retain(|row| *row != original_files_row());
+    }
+    rows
 }
 
 fn numbered_rows(
@@ -83,9 +92,10 @@ fn numbered_rows(
     }
 
     let mut steps = Vec::new();
-    for Instruction { alternative, text, commands, is_urgent, .. } in instructions {
+    for Instruction { alternative, text, commands, is_urgent, cause_index, .. } in instructions {
         let guard = if is_urgent { None } else { guard.take() };
-        steps.push(ShownStep { guard, condition: alternative, text, commands });
+        let subject = cause_index.filter(|index| has_one_subject(assessment, *index));
+        steps.push(ShownStep { guard, condition: alternative, text, commands, subject });
     }
 
     let mut rows = Vec::new();
@@ -109,6 +119,8 @@ pub(super) struct ShownStep {
     condition: Option<String>,
     text: String,
     commands: Vec<String>,
+    /// The index of its problem, if that is about a single object.
+    subject: Option<usize>,
 }
 
 impl ShownStep {
@@ -119,6 +131,7 @@ impl ShownStep {
             condition: fix.condition().map(str::to_owned),
             text: fix.text(),
             commands: fix.command_to_run().iter().map(ToString::to_string).collect(),
+            subject: Some(0),
         }
     }
 
@@ -146,7 +159,15 @@ fn group_rows(marker: &str, group: &[ShownStep]) -> Vec<Row> {
         return rows;
     };
 
-    rows.push(Row::prose(marker, condition_heading(condition)));
+    // The "it" of a condition is the node that a step names. One broker that never comes back is no
+    // reason to unregister the next.
+    let has_one_subject =
+        matches!(group.iter().map(|it| it.subject).all_equal_value(), Ok(Some(_)));
+    if condition.starts_with("if it ") && !has_one_subject {
+        rows.push(Row::prose(marker, format!("For each node, {condition}:")));
+    } else {
+        rows.push(Row::prose(marker, condition_heading(condition)));
+    }
     for (number, step) in (1..).zip(group) {
         for mut row in Row::instruction(&format!("{number}."), &step.text, step.commands.clone()) {
             row.prose_indent = row.prose_indent.map(|indent| indent + LIST_INDENT);
@@ -154,6 +175,13 @@ fn group_rows(marker: &str, group: &[ShownStep]) -> Vec<Row> {
         }
     }
     rows
+}
+
+fn has_one_subject(assessment: &Assessment, cause_index: usize) -> bool {
+    assessment.diagnosis.causes.get(cause_index).is_some_and(|cause| {
+        let is_on_several_nodes = cause.scope != Scope::State && cause.nodes.len() > 1;
+        cause.problem.subjects.count <= 1 && !is_on_several_nodes
+    })
 }
 
 fn condition_heading(condition: &str) -> String {
@@ -266,16 +294,17 @@ pub(super) fn describe_advice(
     detail: Detail,
 ) -> ShownStep {
     let cause = assessment.diagnosis.causes.get(cause_index);
-    let has_one_subject = cause.is_some_and(|cause| cause.problem.subjects.count == 1);
+    let is_named_above = cause.is_some_and(|cause| cause.problem.subjects.count == 1);
     let text = match fix.action {
         // The heading has just named it.
         FixAction::Retire { verb, stop_first: None, .. }
-            if has_one_subject && condition.is_none() =>
+            if is_named_above && condition.is_none() =>
         {
             format!("{verb} it")
         }
         _ => fix.shorten(describe_fix(fix, &assessment.cluster), detail),
     };
     let condition = condition.as_ref().map(Condition::describe);
-    ShownStep { condition, text, ..ShownStep::of_lone_fix(fix) }
+    let subject = has_one_subject(assessment, cause_index).then_some(cause_index);
+    ShownStep { condition, text, subject, ..ShownStep::of_lone_fix(fix) }
 }

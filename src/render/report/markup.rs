@@ -117,8 +117,9 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
 pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
     html! { dl { @for row in rows {
         @let is_prose = row.prose_indent.is_some();
+        @let is_substep = row.prose_indent > Some(0) && row.label.ends_with('.');
         @if !row.label.is_empty() && !is_prose { dt { (text_to_html(&row.label)) } }
-        dd.(tone_class(row.tone)).prose[is_prose] {
+        dd.(tone_class(row.tone)).prose[is_prose].substep[is_substep] {
             @if !row.label.is_empty() && is_prose { b { (row.label) } " " }
             @if row.is_command {
                 pre { (escape_keeping_shell_quotes(&row.text)) }

@@ -8,7 +8,7 @@ use itertools::Itertools as _;
 use kraftlens::internal::cli::run_in_process;
 use kraftlens::internal::record::record;
 use kraftlens::internal::tui::HeadlessApp;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const SCREEN_LINES: usize = 24;
 
@@ -31,7 +31,8 @@ fn info_screen(path: &Path) -> String {
 }
 
 fn browser_screen(path: &Path) -> String {
-    HeadlessApp::open(path).unwrap().resize(80, SCREEN_LINES as u16).wait_for_screen()
+    let screen = HeadlessApp::open(path).unwrap().resize(80, SCREEN_LINES as u16).wait_for_screen();
+    screen.lines().map(|line| line.trim_matches('"')).join("\n")
 }
 
 /// Takes the first step from the JSON. Returns false if there is no problem with a step.
@@ -67,43 +68,70 @@ fn the_first_step_of_a_damaged_node_is_on_the_first_screen() {
 fn a_plan_that_does_not_fit_keeps_its_first_step_and_says_that_more_follow() {
     let path = case("snapshots/topic-missing/topic-lost");
     assert!(assert_first_step_is_on_screen(&path));
-    assert_shows(&info_screen(&path), "More steps follow.");
+    assert_shows(&info_screen(&path), "For the remaining steps, run `kraftlens audit`.");
 }
 
-#[test]
-fn the_first_step_of_each_sample_is_on_the_first_screen() {
+fn sample_dirs() -> Vec<PathBuf> {
     let mut dirs = subdirs(&samples());
     // Each of these has several clusters, or none.
     for group in ["aged", "decommissioned-by-fork", "marked-controllers", "server-properties"] {
         dirs.retain(|dir| !dir.ends_with(group));
         dirs.extend(subdirs(&samples().join(group)));
     }
+    dirs
+}
 
-    let dirs = sweep::one_in(12, dirs);
-    let count = dirs.iter().filter(|dir| assert_first_step_is_on_screen(dir)).count();
-    assert!(count >= sweep::quick_or_full(0, 5), "{count}");
+/// Checks one in `n` of the clusters in an archive, whose paths have `depth` parts. Returns how
+/// many of them have a step.
+fn assert_first_steps_in(archive: &str, depth: usize, n: usize) -> usize {
+    let archive = project().join(format!("tests/data/chaos/{archive}.tar.zst"));
+    let paths = member_paths(&archive);
+    let nodes = paths.iter().filter(|path| path.split('/').count() > depth);
+    let names = nodes.map(|path| path.split('/').take(depth).join("/")).unique();
+
+    let mut count = 0;
+    for name in sweep::sample(n, names) {
+        let temp = tempfile::tempdir().unwrap();
+        count += usize::from(assert_first_step_is_on_screen(&unpack(&archive, &name, temp.path())));
+    }
+    count
+}
+
+#[test]
+fn the_first_step_of_some_saved_incidents_is_on_the_first_screen() {
+    assert!(assert_first_steps_in("stops", 1, 8) >= 1);
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn the_first_step_of_each_sample_is_on_the_first_screen() {
+    let count = sample_dirs().iter().filter(|dir| assert_first_step_is_on_screen(dir)).count();
+    assert!(count >= 5, "{count}");
 }
 
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_first_step_of_each_saved_incident_is_on_the_first_screen() {
-    let mut incidents = Vec::new();
-    for (name, depth) in [("incident-moments", 2), ("last-copies", 1), ("stops", 1)] {
-        let archive = project().join(format!("tests/data/chaos/{name}.tar.zst"));
-        let paths = member_paths(&archive);
-        let nodes = paths.iter().filter(|path| path.split('/').count() > depth);
-        for dir in nodes.map(|path| path.split('/').take(depth).join("/")).unique() {
-            incidents.push((archive.clone(), dir));
-        }
-    }
+    assert!(assert_first_steps_in("incident-moments", 2, 1) >= 5);
+}
 
-    let mut count = 0;
-    for (archive, name) in incidents {
-        let temp = tempfile::tempdir().unwrap();
-        println!("{name}");
-        count += usize::from(assert_first_step_is_on_screen(&unpack(&archive, &name, temp.path())));
-    }
-    assert!(count >= 10, "{count}");
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn the_first_step_is_on_the_first_screen_when_the_last_copy_is_in_danger() {
+    assert!(assert_first_steps_in("last-copies", 1, 1) >= 5);
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn the_first_step_is_on_the_first_screen_when_a_node_has_to_stop() {
+    assert!(assert_first_steps_in("stops", 1, 1) >= 5);
+}
+
+#[test]
+fn an_unproven_start_does_not_begin_with_an_all_clear() {
+    let path = case("brokers/cluster-stopped/three-nodes-stopped");
+    let ran = kraftlens(["verify", arg(&path), "--require-safe-start"]);
+    assert!(ran.status == 2 && ran.out.starts_with("Cannot tell"), "{}", ran.out);
 }
 
 /// Broker 100 is down, and each of these brokers leads one of its partitions.
@@ -112,9 +140,10 @@ fn write_outage(dir: &Path, leaders: &[i32]) {
         record("RegisterBrokerRecord", 3)
             .set("BrokerId", id)
             .set("BrokerEpoch", 1i64)
+            .set("Features", vec![builder::feature_range("metadata.version", 7, 33)])
             .set("Fenced", false)
     };
-    let mut records = vec![feature("metadata.version", 21), registration(100)];
+    let mut records = vec![feature("metadata.version", 23), registration(100)];
     records.extend(leaders.iter().map(|&id| registration(id)));
     records.push(topic("orders", T));
     for (number, &leader) in (0..).zip(leaders) {
@@ -173,6 +202,12 @@ fn steps_that_share_a_condition_are_numbered_under_it() {
 }
 
 #[test]
+fn a_condition_about_one_node_is_not_taken_for_one_about_all() {
+    let page = kraftlens(["audit", arg(&case("brokers/gone-but-registered"))]).out;
+    assert!(page.contains("help: For each node, if it never comes back:\n    1. "), "{page}");
+}
+
+#[test]
 fn the_codes_of_skipped_checks_need_verbose() {
     let temp = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/chaos/stops.tar.zst");
@@ -182,7 +217,7 @@ fn the_codes_of_skipped_checks_need_verbose() {
     let page = kraftlens(["audit", path]).out;
     assert!(page.contains("masked values") && !page.contains("bad-utf8"), "{page}");
     assert_shows(&kraftlens(["audit", path, "-v"]).out, "masked values (for bad-utf8");
-    assert_shows(&only_cluster(&["audit", path])["notChecked"].to_string(), "bad-utf8");
+    assert_shows(&only_cluster(&["audit", path])["notSeen"].to_string(), "bad-utf8");
 }
 
 #[test]

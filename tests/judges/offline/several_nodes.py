@@ -374,7 +374,7 @@ class Answer:
         self.problems = [
             Problem(block) for block in re.findall(r"(?m)^(?:error|warning)\[.*(?:\n  .*)*", text)
         ]
-        self.steps = "\n".join(re.findall(r"(?m)^ +\d+\. .*", text))
+        self.steps = "\n".join(re.findall(r"(?m)^  \d+\. .*", text))
         self.changed = {
             n for nodes in re.findall("(?i)on " + NODES, self.steps) for n in numbers(nodes)
         }

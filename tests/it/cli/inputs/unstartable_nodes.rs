@@ -92,7 +92,7 @@ fn startup_blocker_comes_first_with_repair() {
                 let verbose = kraftlens(["audit", "-v", arg(&path)]).out;
                 assert!(shows(&text, &"kraftlens recover".into()), "{text}");
                 assert!(shows(&verbose, &instruction), "{verbose}");
-            } else if text.contains("More steps follow") {
+            } else if text.contains("For the remaining steps, run") {
                 // They do not fit on one screen with the rows that identify the files.
                 let verbose = kraftlens(["info", "-v", arg(&path)]).out;
                 assert!(shows(&verbose, &instruction), "{verbose}");
