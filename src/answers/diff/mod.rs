@@ -289,6 +289,8 @@ impl DiffAnswer {
         let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
         let cause = if totals.are_unrated_only_by_masks() {
             "masked values. Compare unmasked files instead"
+        } else if self.has_unknown_past && self.has_reason(CaveatCode::UnknownPast) {
+            "unknown values before the oldest snapshot"
         } else if self.has_unknown_past {
             "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
              that time instead"
@@ -302,9 +304,12 @@ impl DiffAnswer {
 
     /// Whether a note says what would settle the unknown configs, so that no line has to.
     fn has_note_on_configs(&self) -> bool {
-        let mut doubts = self.verdict.doubtful_caveats();
-        let has_doubt = doubts.any(|it| it.code == CaveatCode::UnknownConfigs);
-        self.is_conditional || (has_doubt && self.verdict.is_unknown())
+        self.is_conditional || self.has_reason(CaveatCode::UnknownConfigs)
+    }
+
+    /// Whether such a doubt is why the answer is unknown. Its note then says what settles it.
+    fn has_reason(&self, code: CaveatCode) -> bool {
+        self.verdict.is_unknown() && self.verdict.doubtful_caveats().any(|it| it.code == code)
     }
 }
 

@@ -52,6 +52,21 @@ impl DiffQuestion<'_, '_> {
         notes
     }
 
+    /// What limits the inputs, for a document that is read without the notes.
+    pub(crate) fn describe_inputs(&self) -> Vec<&'static str> {
+        let mut sentences = Vec::new();
+        if self.is_damaged() {
+            sentences
+                .push("The comparison is incomplete: an input is damaged, or partly unreadable.");
+        }
+        if self.comparison.states().iter().any(|state| state.image().log().is_masked()) {
+            sentences.push(
+                "An input is masked, so a secret counts as changed only if the log shows it.",
+            );
+        }
+        sentences
+    }
+
     /// The notes on damaged inputs.
     pub(crate) fn describe_damage(&self, totals: &Totals) -> Vec<String> {
         let mut notes = Vec::new();

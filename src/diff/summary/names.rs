@@ -179,7 +179,7 @@ fn common_ends<'n>(names: &[&'n str]) -> (&'n str, &'n str) {
 
     let end = separators().map(|index| &first[index..]).find(|end| {
         let shared = start.len() + end.len();
-        has_word(end) && names.iter().all(|it| it.len() > shared && it.ends_with(end))
+        names.iter().all(|it| it.len() > shared && it.ends_with(end))
     });
     (start, end.unwrap_or_default())
 }

@@ -83,8 +83,15 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     commands.retain(|command| !matches!(command, Command::StepInTime { .. }));
     add("1 to 8", "open a tab; again for its next list", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
+    let has_table = [Command::Sort, Command::CountBy].iter().all(|it| commands.contains(it));
     for binding in commands.into_iter().unique().filter_map(non_typing_binding) {
-        add(&names(binding.keys), binding.help, theme::ACCENT);
+        match binding.command {
+            Command::Sort if has_table => {
+                add("s  #", "sort by a column; group and count by a column", theme::ACCENT);
+            }
+            Command::CountBy if has_table => {}
+            _ => add(&names(binding.keys), binding.help, theme::ACCENT),
+        }
     }
     add("K  J", "the previous and the next event; in Records: batch", theme::ACCENT);
     add(":9:00..", "what changed since 9:00; :9:00 goes to that time", theme::ACCENT);

@@ -159,7 +159,7 @@ fn risks_have_levels_and_reasons() {
         assert!(text.contains(codes[0]), "{text}");
     }
     // With -v, text has a row for each change of the JSON.
-    assert!(text.contains(&format!("\n{} changes ", answer["total"])), "{text}");
+    assert!(text.starts_with(&format!("Found {} changes.", answer["total"])), "{text}");
     let fenced = serde_json::json!({"level": "medium", "code": "broker-fenced", "count": 3});
     assert!(answer["risks"].as_array().unwrap().contains(&fenced), "{}", answer["risks"]);
     let lines = diff(&["--format", "jsonl"]).out;

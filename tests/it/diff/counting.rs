@@ -33,9 +33,10 @@ fn objects(changes: &[RecordBuilder], options: &str) -> Vec<String> {
     all.iter().map(|change| change["object"].as_str().unwrap().to_owned()).collect()
 }
 
-/// The lines of the text, without the totals.
+/// The lines of the text, without the headline and the scope.
 fn rows(ran: &RunOutput) -> String {
-    ran.out.split("\n\n").next().unwrap().to_owned()
+    let lines = Vec::from_iter(ran.out.lines().filter(|line| !line.is_empty()));
+    lines[1..lines.len() - 1].join("\n")
 }
 
 fn risky_topic() -> Vec<RecordBuilder> {
@@ -120,7 +121,7 @@ fn every_format_has_the_same_count() {
 
     for options in ["", "-v", "-o markdown", "-o markdown -v"] {
         let text = run(options);
-        assert!(text.contains(&format!("\n{} changes in ", changes.len())), "{text}");
+        assert!(text.starts_with(&format!("Found {} changes.", changes.len())), "{text}");
         assert!(text.contains(&format!("Risk: {high} high")), "{text}");
 
         let is_row = |line: &&str| {

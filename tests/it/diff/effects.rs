@@ -316,11 +316,12 @@ fn topic_is_selected_with_the_cleaner_and_the_authorizer() {
 
 #[test]
 fn rows_of_a_user_stand_together() {
-    let mut changes = vec![scram("ann", 2, 1, 8192), scram("bob", 2, 1, 8192)];
-    for (id, user, topic) in
-        [(41, "User:bob", "u"), (42, "User:ann", "u"), (43, "User:bob", "t"), (44, "User:ann", "t")]
+    // No two of them differ only in a name, so none is folded.
+    let mut changes = vec![scram("ann", 1, 1, 8192), scram("bob", 2, 1, 8192)];
+    for (id, user, operation) in
+        [(41, "User:bob", 3), (42, "User:ann", 3), (43, "User:bob", 4), (44, "User:ann", 4)]
     {
-        changes.push(acl(Uuid([id; 16]), (topic, 3), (user, "*"), 4, 3));
+        changes.push(acl(Uuid([id; 16]), ("t", 3), (user, "*"), operation, 3));
     }
 
     for options in [&[][..], &["-v"]] {
@@ -366,7 +367,7 @@ fn line_says_why() {
         acl(DENY, ("orders.*", 3), ("User:eve", "*"), 3, 3),
     ];
     let text = diff(&changes, ("threads=8", "threads=0"), &[]).out;
-    insta::assert_snapshot!(text.split("\n\n").next().unwrap());
+    insta::assert_snapshot!(text.split("\n\n").nth(1).unwrap());
 }
 
 /// The log has no secret config, so only the file can make the gate blind.

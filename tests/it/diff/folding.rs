@@ -228,3 +228,21 @@ fn a_pass_says_in_its_first_lines_what_it_assumes() {
     let ran = diff(&base, &grant, &format!("{GATE} -o csv"));
     assert!(ran.err.contains("assume that StandardAuthorizer is enabled"), "{}", ran.err);
 }
+
+#[test]
+fn the_browser_has_the_headline_and_the_rows_of_the_command() {
+    let topics = ["ci.a", "ci.b"];
+    let before = [cluster(), create(&topics)].concat();
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &[before.clone(), delete(&topics)].concat());
+    let from = (before.len() - 1).to_string();
+    let text = kraftlens(["diff", arg(dir.path()), "--from", &from]).out;
+
+    let mut browser = kraftlens::internal::tui::HeadlessApp::open(dir.path()).unwrap();
+    browser.resize(80, 24).wait_for_screen();
+    browser.press(&format!(":@{from}..{}", before.len() + 1)).wait_for_screen();
+    let screen = browser.press("<Enter>").wait_for_screen();
+    for shared in ["Found 2 changes. Risk: 2 high.", "- 2 topics ci.*"] {
+        assert!(text.contains(shared) && screen.contains(shared), "{text}{screen}");
+    }
+}

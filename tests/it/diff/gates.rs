@@ -59,7 +59,7 @@ fn first_retention_is_unrated_without_the_brokers_files() {
     for after in ["after", "after-14d"] {
         let gate = format!("diff ./before ./{after} {HIGH_SETTINGS}");
         let ran = case.expect(2, &gate);
-        assert!(ran.out.starts_with("unrated") && !ran.out.contains("7 days"), "{}", ran.out);
+        assert!(ran.out.contains("\nunrated ") && !ran.out.contains("7 days"), "{}", ran.out);
         assert!(ran.out.contains("with Kafka's defaults, but high (retention-cut)"), "{}", ran.out);
         assert!(ran.err.contains("`--assume log.retention.ms=604800000`"), "{}", ran.err);
         assert_eq!((ran.out + &ran.err).matches("--server-properties").count(), 1);
@@ -314,7 +314,12 @@ fn decommissioning_is_a_setting_and_high_for_a_voter() {
     for (to, status, level) in [("18", 1, "high"), ("17", 0, "low")] {
         let period = ["diff", arg(&path), "--from", "16", "--to", to];
         let ran = kraftlens(period.into_iter().chain(HIGH_SETTINGS.split(' ')));
-        assert!(ran.status == status && ran.out.starts_with(level), "{}", ran.out);
+        let headline = ran.out.lines().next().unwrap();
+        assert!(
+            ran.status == status && headline.contains(&format!("Risk: 1 {level}")),
+            "{}",
+            ran.out
+        );
     }
     let history = kraftlens(["history", arg(&path), "--only", "settings"]).out;
     assert!(history.contains("decommissioned"), "{history}");

@@ -97,7 +97,7 @@ fn migration_state_that_is_no_longer_written_is_no_change() {
 fn mark_is_described_without_its_ranges() {
     let page = kraftlens(["diff", arg(&sample("blocked")), arg(&sample("marked"))]).out;
 
-    assert!(page.lines().next().unwrap().ends_with("  decommissioned"), "{page}");
+    assert!(page.lines().nth(1).unwrap().ends_with("  decommissioned"), "{page}");
 }
 
 #[test]

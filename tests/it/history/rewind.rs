@@ -271,7 +271,9 @@ fn topic_without_a_name_has_not_lost_its_parts() {
         let period = ["--from", "682", "--to", "682"];
         let ran = kraftlens([&["diff", WHOLE, KEPT, "--only", only][..], &period].concat());
         assert!(
-            ran.status == 2 && ran.out.starts_with("unrated"),
+            ran.status == 2
+                && ran.out.lines().next().unwrap().ends_with(" unrated.")
+                && !ran.out.contains("\nhigh "),
             "{only}: {}{}",
             ran.out,
             ran.err

@@ -1,7 +1,7 @@
 //! `diff --expect`: reads the plan, and prints how the changes depart from it.
 
 use super::change_file::{self, Script, describe_error};
-use super::{DiffArgs, DiffFormat, DiffInputs, Run, defects_of_both, json};
+use super::{DiffArgs, DiffFormat, Run, defects_of_both, json};
 use crate::answers::diff::PlanAnswer;
 use crate::base::text::Thousands;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
@@ -65,7 +65,7 @@ pub(super) fn prepare(
 }
 
 pub(super) fn run(run: &Run<'_>, plan: &PlanFile, console: &mut Console<'_>) -> CommandResult {
-    let Run { args, inputs, comparison, question, ctx, .. } = *run;
+    let Run { inputs, comparison, question, ctx, .. } = *run;
     if inputs.compares_by_name {
         return Err(Failure::Other {
             message: "the two states are from different clusters".to_owned(),
@@ -97,7 +97,7 @@ pub(super) fn run(run: &Run<'_>, plan: &PlanFile, console: &mut Console<'_>) -> 
     if !ctx.flags.quiet {
         let caveats = [answer.verdict.caveats(), &inputs.input_caveats()].concat();
         let output = Output { report: &report, answer: &answer, caveats: inputs.caveats(&caveats) };
-        output.print(args, inputs, reveal, console)?;
+        output.print(run, console)?;
     }
     Ok(answer.verdict.with_defects(&defects_of_both(inputs, &ctx.flags)))
 }
@@ -109,18 +109,14 @@ struct Output<'a> {
 }
 
 impl Output<'_> {
-    fn print(
-        &self,
-        args: &DiffArgs,
-        inputs: &DiffInputs<'_>,
-        reveal: bool,
-        console: &mut Console<'_>,
-    ) -> io::Result<()> {
+    fn print(&self, run: &Run<'_>, console: &mut Console<'_>) -> io::Result<()> {
+        let Run { args, inputs, ctx, .. } = *run;
+        let reveal = ctx.flags.reveal;
         let format = match args.format {
             DiffFormat::Text | DiffFormat::Commands => {
                 return console.show(&self.page(args.verbose > 0));
             }
-            DiffFormat::Markdown => return self.write_markdown(inputs, console.out),
+            DiffFormat::Markdown => return self.write_markdown(run, console.out),
             DiffFormat::Json => RowFormat::Json,
             DiffFormat::Jsonl => RowFormat::Jsonl,
             DiffFormat::Csv => RowFormat::Csv,
@@ -163,10 +159,10 @@ impl Output<'_> {
         page
     }
 
-    fn write_markdown(&self, inputs: &DiffInputs<'_>, out: &mut dyn Write) -> io::Result<()> {
+    fn write_markdown(&self, run: &Run<'_>, out: &mut dyn Write) -> io::Result<()> {
         let mut page = Page::default();
         page.add_headline(self.answer.verdict.headline());
-        page.append(super::markdown::introduction(inputs, self.caveats));
+        page.append(super::markdown::introduction(run, self.caveats));
         write_page(&page, out)?;
 
         if !self.report.deviations.is_empty() {

@@ -1,6 +1,6 @@
 //! The Markdown of `diff`: the rows of its text as a table, with the codes of their risks.
 
-use super::{DiffInputs, Run, text};
+use super::{Run, text};
 use crate::answers::diff::DiffAnswer;
 use crate::diff::{RiskCode, SummaryRow};
 use crate::render::formats::caveats::{Caveats, describe_assumptions};
@@ -15,7 +15,7 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<DiffAnswer
 
     let mut page = Page::default();
     page.add_headline(answer.verdict.headline());
-    page.append(introduction(run.inputs, run.inputs.caveats(&caveats)));
+    page.append(introduction(run, run.inputs.caveats(&caveats)));
     write_page(&page, out)?;
 
     if answer.has_rows() {
@@ -28,7 +28,8 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<DiffAnswer
 }
 
 /// The document is handed on without stderr, so it has to name its inputs and its limits.
-pub(super) fn introduction(inputs: &DiffInputs<'_>, caveats: Caveats<'_>) -> Page {
+pub(super) fn introduction(run: &Run<'_>, caveats: Caveats<'_>) -> Page {
+    let inputs = run.inputs;
     let mut page = Page::default();
     page.rows(vec![
         Row::new("Before", inputs.before.to_string()),
@@ -38,14 +39,8 @@ pub(super) fn introduction(inputs: &DiffInputs<'_>, caveats: Caveats<'_>) -> Pag
     for sentence in caveats.sentences().into_iter().chain(assumptions) {
         page.line(sentence, None);
     }
-    if inputs.is_damaged() {
-        page.line("The comparison is incomplete: an input is damaged, or partly unreadable.", None);
-    }
-    if inputs.is_masked() {
-        page.line(
-            "An input is masked, so a secret counts as changed only if the log shows it.",
-            None,
-        );
+    for sentence in run.question.describe_inputs() {
+        page.line(sentence, None);
     }
     page
 }

@@ -43,7 +43,7 @@ pub(super) fn print_table(run: &Run<'_>, console: &mut Console<'_>) -> io::Resul
     };
     if format == ResultFormat::Markdown {
         let caveats = run.saved_caveats(&question.answer());
-        let mut page = markdown::introduction(inputs, inputs.caveats(&caveats));
+        let mut page = markdown::introduction(run, inputs.caveats(&caveats));
         if inputs.compares_by_name
             && let Some(warning) = question.describe_states()
         {
