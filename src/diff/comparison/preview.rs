@@ -58,13 +58,20 @@ impl UndoneHarm {
         let implies = |own: RiskSet, others: RiskSet| {
             others.iter().all(|risk| !LOSSES.contains(&risk) || own.implies(risk))
         };
-        let limits = [self, other].map(|harm| {
-            RETENTION_MS.parse(harm.change.difference.old_and_new("value")[1]?.as_text()?)
-        });
+        let keeps_no_more = match [self, other].map(Self::value) {
+            [Some(own), Some(others)] => RETENTION_MS.parse(own) <= RETENTION_MS.parse(others),
+            [None, None] => true,
+            // What a topic inherits may be unknown.
+            _ => false,
+        };
 
-        implies(own.by_default, others.by_default)
+        keeps_no_more
+            && implies(own.by_default, others.by_default)
             && implies(own.all_risks(), others.all_risks())
-            && !matches!(limits, [Some(own), Some(others)] if own > others)
+    }
+
+    fn value(&self) -> Option<&str> {
+        self.change.difference.old_and_new("value")[1]?.as_text()
     }
 }
 
@@ -102,7 +109,8 @@ struct Walk<'a> {
     unrated_brokers: BTreeSet<ConfigResource>,
     /// How often all topics were visited.
     passes: usize,
-    worst: BTreeMap<Id, UndoneHarm>,
+    /// For each config, the values that no other one covers.
+    worst: BTreeMap<Id, Vec<UndoneHarm>>,
 }
 
 impl Walk<'_> {
@@ -143,9 +151,10 @@ impl Walk<'_> {
             let keys = self.edits.get(&resource).into_iter().flat_map(BTreeMap::keys);
             let harms = Vec::from_iter(keys.filter_map(|key| self.rate(&resource, key)));
             for harm in harms {
-                let id = harm.change.difference.id.clone();
-                if self.worst.get(&id).is_none_or(|earlier| !earlier.covers(&harm)) {
-                    self.worst.insert(id, harm);
+                let worst = self.worst.entry(harm.change.difference.id.clone()).or_default();
+                if !worst.iter().any(|earlier| earlier.covers(&harm)) {
+                    worst.retain(|earlier| !harm.covers(earlier));
+                    worst.push(harm);
                 }
             }
         }
@@ -190,11 +199,13 @@ impl Walk<'_> {
     /// The harms that the last state does not show.
     fn finish(mut self) -> Vec<UndoneHarm> {
         let mut harms = Vec::new();
-        for (id, harm) in std::mem::take(&mut self.worst) {
-            let Id::Config(resource, key) = &id else { continue };
-            if self.rate(resource, key).is_none_or(|last| !last.covers(&harm)) {
-                harms.push(harm);
+        for (id, mut worst) in std::mem::take(&mut self.worst) {
+            if let Id::Config(resource, key) = &id
+                && let Some(last) = self.rate(resource, key)
+            {
+                worst.retain(|harm| !last.covers(harm));
             }
+            harms.append(&mut worst);
         }
         harms
     }

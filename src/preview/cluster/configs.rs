@@ -54,11 +54,11 @@ impl Cluster<'_> {
         key: &str,
         value: Option<&str>,
     ) -> Result<(), PreviewError> {
-        // If an equal secret were no change, a script could be used to guess it. Kafka trims the
-        // space that makes it differ.
+        // If an equal secret were no change, a script could be used to guess it. A no-break space
+        // makes it differ, and leaves a JAAS entry readable.
         let value = value.map(|value| {
             let is_secret = is_secret_config(ConfigResourceType(resource.kind), key, value);
-            if is_secret { format!("{value} ") } else { value.to_owned() }
+            if is_secret { format!("{value}\u{a0}") } else { value.to_owned() }
         });
         let record = record("ConfigRecord", 0)
             .set("ResourceType", resource.kind)

@@ -134,7 +134,7 @@ impl<'a> DiffInput<'a> {
 
     /// The topic configs on which the latest states of its nodes disagree.
     fn disputed_configs(&self) -> Vec<Id> {
-        if self.request.at.is_some() {
+        if self.request.at.is_some() || self.script.is_some() {
             return Vec::new();
         }
         let catalog = self.ctx.catalog(&[self.path.to_owned()], &self.request);

@@ -50,7 +50,11 @@ fn a_purge_fails_the_gate_that_selects_it() {
 #[test]
 fn every_way_to_lose_messages_for_a_while_counts() {
     let cluster = Cluster::new();
-    let cases: [(&[&str], &str); 6] = [
+    let cases: [(&[&str], &str); 7] = [
+        (
+            &["default log.retention.ms", "ledger retention.ms=1000", "ledger retention.ms"],
+            "changed config:TOPIC:ledger/retention.ms [retention-cut] from line 2",
+        ),
         (
             &["pay-eu retention.ms=1000", "pay-eu retention.ms"],
             "added config:TOPIC:pay-eu/retention.ms [retention-cut] from line 1",
@@ -71,10 +75,10 @@ fn every_way_to_lose_messages_for_a_while_counts() {
         // Each step alone is no cut.
         (
             &[
-                "ledger retention.ms=1800000000",
-                "ledger retention.ms=1200000000",
-                "ledger retention.ms=800000000",
-                "ledger retention.ms=500000000",
+                "ledger retention.ms=1000000000",
+                "ledger retention.ms=400000000",
+                "ledger retention.ms=160000000",
+                "ledger retention.ms=64000000",
                 "ledger retention.ms=MONTH",
             ],
             "changed config:TOPIC:ledger/retention.ms [retention-cut] from line 4",

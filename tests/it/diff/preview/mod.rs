@@ -350,3 +350,12 @@ fn only_another_password_cuts_the_nodes_off() {
     assert!(cuts_off("typo"));
     assert!(!cuts_off("example-admin"));
 }
+
+#[test]
+fn other_nodes_do_not_contradict_a_preview() {
+    let cluster = Cluster::at(&samples().join("demo"));
+    let script = "kafka-configs --alter --topic orders --add-config segment.ms=86400001";
+    let output = cluster.preview(script, &["--fail-on", "high"]);
+    assert_eq!(output.status, 0, "{}{}", output.out, output.err);
+    assert!(!(output.out + &output.err).contains("disagree"));
+}

@@ -15,12 +15,12 @@ fn entities_are_named_in_any_of_their_forms() {
     let rate = "--add-config consumer_byte_rate=1e6";
     for (options, object) in [
         (format!("--user-defaults {rate}"), "quota:user=<default>/consumer_byte_rate"),
-        (format!("--user a --client b {rate}"), "quota:user=a,client-id=b/consumer_byte_rate"),
+        (format!("--user a --client b {rate}"), "quota:client-id=b,user=a/consumer_byte_rate"),
         (
             format!(
                 "--entity-type clients --entity-type users --entity-default --entity-name a {rate}"
             ),
-            "quota:user=a,client-id=<default>/consumer_byte_rate",
+            "quota:client-id=<default>,user=a/consumer_byte_rate",
         ),
         (
             "--ip 10.0.0.1 --add-config connection_creation_rate=50".into(),
@@ -145,7 +145,7 @@ fn a_reassignment_is_rated_as_it_would_end() {
     assert_eq!(summarize(&previewed), summarize(&real));
     assert_eq!(previewed["changes"][0]["fields"], real["changes"][0]["fields"]);
     assert_eq!(previewed["changes"][0]["risks"][0]["code"], "replicas-lost");
-    assert!(previewed["caveats"].is_null(), "{previewed}");
+    assert!(items(&previewed["caveats"]).is_empty(), "{previewed}");
 
     let with_path = cluster.json(json.replacen("any", "/data/2", 1), &[]);
     assert!(with_path["caveats"][0]["summary"].as_str().unwrap().contains("log directories"));
