@@ -354,8 +354,8 @@ fn only_another_password_cuts_the_nodes_off() {
 #[test]
 fn other_nodes_do_not_contradict_a_preview() {
     let cluster = Cluster::at(&samples().join("demo"));
-    let script = "kafka-configs --alter --topic orders --add-config segment.ms=86400001";
-    let output = cluster.preview(script, &["--fail-on", "high"]);
+    let script = "kafka-configs --alter --topic payments --delete-config retention.ms";
+    let output = cluster.preview(script, &["--fail-on", "topic-removed"]);
     assert_eq!(output.status, 0, "{}{}", output.out, output.err);
     assert!(!(output.out + &output.err).contains("disagree"));
 }
