@@ -21,13 +21,16 @@ pub(crate) fn answer(
     answer
 }
 
-/// Set if no record was shown because the files have none of that period.
-pub(crate) fn doubt_about_period(
+/// Puts an answer in doubt if no record was shown because the files have none of that period.
+pub(crate) fn check_period(
+    answer: &mut Answer,
     coverage: &Coverage,
     bounds: HistoryBounds,
     has_shown_any: bool,
-) -> Option<Doubt> {
-    (!has_shown_any && !coverage.covers_any(bounds)).then_some(Doubt::NotCovered)
+) {
+    if !has_shown_any && !coverage.covers_any(bounds) {
+        answer.add_doubt(Doubt::NotCovered);
+    }
 }
 
 /// For what the records within `bounds` did to an object. `state` is what they have led to.
@@ -37,8 +40,9 @@ pub(crate) fn answer_about_changes(
     bounds: HistoryBounds,
     defects: &Defects,
 ) -> Answer {
-    let answer = Answer::shown().with_defects(defects).with_doubts(state.doubt());
-    answer.with_doubts(doubt_about_period(coverage, bounds, false))
+    let mut answer = Answer::shown().with_defects(defects).with_doubts(state.doubt());
+    check_period(&mut answer, coverage, bounds, false);
+    answer
 }
 
 fn loses_records_of(defect: &Defect, files: &[LogFile]) -> bool {

@@ -1,5 +1,6 @@
 //! The pages of `recover` and `apply`.
 
+use crate::base::answer::Answer;
 use crate::base::text::{
     ByteSize, Detail, HumanTime, ShortForm, Thousands, counted, join_all, join_and,
     sentence_to_clause, shell_quote_path,
@@ -7,8 +8,8 @@ use crate::base::text::{
 use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
 use crate::recover::{
-    Certainty, DEFAULT_READ_LIMIT_BYTES, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery,
-    RecoveryPlan, SimplerRepair,
+    DEFAULT_READ_LIMIT_BYTES, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery,
+    RecoveryPlan,
 };
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
@@ -181,23 +182,6 @@ fn recovery_fact_rows(recovery: &Recovery, verbose: bool) -> Vec<Row> {
     rows
 }
 
-/// The worst that the files show, messages before metadata.
-fn describe_losses(notes: &[Note]) -> &'static str {
-    let of_messages = notes.iter().filter(|note| note.code.is_about_messages());
-    let worst = of_messages.flat_map(|note| &note.items).filter_map(|item| item.certainty).max();
-    let has_no_metadata = notes.iter().any(|note| note.code == NoteCode::NoMetadata);
-    match worst {
-        Some(Certainty::Lost) => "Some messages are lost.",
-        Some(Certainty::Unknown) => "An unknown number of messages may be lost.",
-        Some(Certainty::MayBeLost) => "Some messages may be lost.",
-        None if has_no_metadata => "All configs, ACLs and users are lost.",
-        None if notes.iter().any(|note| note.code.is_about_metadata()) => {
-            "Some metadata may be lost."
-        }
-        None => "Consumer group offsets may be lost.",
-    }
-}
-
 /// `None` if every batch that the plan relies on was checked.
 fn describe_unread(recovery: &Recovery) -> Option<String> {
     if recovery.unread_replicas.is_empty() {
@@ -213,41 +197,16 @@ fn describe_unread(recovery: &Recovery) -> Option<String> {
     Some(format!("Not checked: {}. {help}", recovery.not_checked().join(", ")))
 }
 
-/// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the
-/// plan file.
+/// `saved_plan_path` is the quoted path of the plan file.
 pub(crate) fn recovery_page(
     recovery: &Recovery,
-    simpler_repair: Option<SimplerRepair>,
-    audit_command: &str,
+    answer: &Answer,
     saved_plan_path: Option<&str>,
     verbose: bool,
 ) -> Page {
-    let Recovery { repaired_cluster: cluster, notes, plan, .. } = recovery;
+    let Recovery { notes, plan, .. } = recovery;
     let mut page = Page::default();
-    let advice = simpler_repair.map(|repair| match repair {
-        SimplerRepair::PlainStart => format!(
-            "No recovery seems necessary: `{audit_command}` finds nothing that prevents startup."
-        ),
-        SimplerRepair::ByHand => format!(
-            "Consider a smaller manual repair first. For the manual steps, run `{audit_command}`."
-        ),
-        SimplerRepair::NoEffect => format!(
-            "This plan fixes none of the problems that `{audit_command}` reports. Follow its \
-             advice instead."
-        ),
-    });
-    page.optional_line(advice, Some(Tone::Heading));
-
-    let topics = counted(Thousands(cluster.topics as u64), "topic", "topics");
-    let partitions = counted(Thousands(cluster.partitions as u64), "partition", "partitions");
-    let restores = format!("This plan restores {topics} ({partitions}).");
-    if recovery.may_have_losses() {
-        page.line(format!("{restores} {}", describe_losses(notes)), Tone::Error);
-    } else if recovery.unread_replicas.is_empty() {
-        page.line(format!("{restores} No loss was found."), Tone::Heading);
-    } else {
-        page.line(format!("{restores} Not all of their messages were checked."), Tone::Heading);
-    }
+    page.add_headline(answer.headline());
     page.optional_line(describe_unread(recovery), None);
     page.compact_paragraph(recovery_fact_rows(recovery, verbose));
 

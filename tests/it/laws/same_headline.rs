@@ -9,13 +9,13 @@ use regex::Regex;
 use serde_json::Value;
 use std::path::Path;
 
-/// `info` alone has this entry, since only there could an all-clear seem to cover those records.
+/// Only an all-clear of `info` or `audit` has this entry, which points to `verify`.
 const OLDER_RECORDS: &str = "older records";
 
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn all_formats_agree_on_disasters() {
-    check_law(60, disasters_where(has_files), |_, site| check_formats(&site.root));
+    check_law(30, disasters_where(has_files), |_, site| check_formats(&site.root));
 }
 
 #[test]

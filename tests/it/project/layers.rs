@@ -103,6 +103,50 @@ fn arguments_and_context_do_not_import_the_commands() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
+/// What builds a doubt or a headline, or decides a conclusion. Passing one on is fine.
+const JUDGMENTS: [&str; 6] = [
+    r"\bCaveat(::\w+| \{)",
+    r"\.(add_doubt|with_doubts|with_headline)\(|\.add_caveat\([^&]",
+    r"\bHeadline::|\bEmphasis::from\b|\.push(_all)?\(.*\bEmphasis::",
+    r"\bAnswer::(new|of_check)\b|\bConclusion::(Passed|Failed)\)",
+    r"\bfn \w*headline\w*\([^)]*\) -> \(?(String|&)",
+    r"\bheadline_lines\(|\b(assessment|diagnosis)\.headline\(",
+];
+
+/// The one way to remark on how the input was read, which never changes a status.
+const REMARK_ON_INPUT: &str = "self.notes.push_caveat(Caveat::remark(code, summary));";
+
+#[test]
+fn only_answers_add_doubts_and_pick_headlines() {
+    let judges = regex::RegexSet::new(JUDGMENTS).unwrap();
+    for line in [
+        "others.push(Caveat::doubt(CaveatCode::NotRead, summary));",
+        "answer.add_doubt(Doubt::Undecided);",
+        "let headline = Headline::new(text, Emphasis::Calm);",
+        "Ok(Answer::of_check(has_failed))",
+        "fn blocked_headline(&self) -> String {",
+        "page.line(assessment.headline(), None);",
+    ] {
+        assert!(judges.is_match(line), "{line}");
+    }
+    assert!(!judges.is_match("page.add_headline(answer.headline());"));
+
+    let mut broken = Vec::new();
+    for module in ["cli", "render", "tui"] {
+        for path in walk(&project().join("src").join(module)) {
+            if path.extension().is_none_or(|extension| extension != "rs") {
+                continue;
+            }
+            for (number, line) in (1..).zip(read_without_tests(&path).lines().map(str::trim)) {
+                if judges.is_match(line) && !line.starts_with("//") && line != REMARK_ON_INPUT {
+                    broken.push(format!("{}:{number}: {line}", path.display()));
+                }
+            }
+        }
+    }
+    assert!(broken.is_empty(), "move these into src/answers:\n{}", broken.join("\n"));
+}
+
 /// Unit tests stand at the end of their file.
 fn read_without_tests(path: &Path) -> String {
     let text = std::fs::read_to_string(path).unwrap();

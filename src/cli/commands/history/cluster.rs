@@ -156,7 +156,7 @@ pub(super) fn run(
 
     let defects = ctx.defects_with_newest_snapshot(&log, &state, input)?;
     let answer = question.answer(args.fail_on_match, findings.matches, &others);
-    Ok(answer.with_defects(&defects).with_doubts(doubts.doubt()))
+    Ok(doubts.apply_to(answer.with_defects(&defects)))
 }
 
 /// Returns the last state, the history, and how OBJECT was at its start if that is to be shown.

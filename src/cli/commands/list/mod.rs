@@ -431,7 +431,7 @@ fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> Comm
         }
     };
     writer.print(counts.len(), &write, console.out)?;
-    Ok(state.answer(Conclusion::Shown).with_doubts(caveats.doubts.doubt()))
+    Ok(caveats.doubts.apply_to(state.answer(Conclusion::Shown)))
 }
 
 /// Counts the partition directories without reading their segments.

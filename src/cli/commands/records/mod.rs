@@ -211,9 +211,7 @@ pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) 
         for gap in coverage.gaps(bounds) {
             ctx.queue_note(gap.to_string());
         }
-        let doubt =
-            answers::records::doubt_about_period(&coverage, bounds, summary.shown_count > 0);
-        answer = answer.with_doubts(doubt);
+        answers::records::check_period(&mut answer, &coverage, bounds, summary.shown_count > 0);
     }
     Ok(answer)
 }

@@ -1,6 +1,6 @@
 //! `recover`: plans new metadata for a cluster that does not come back.
 
-use crate::answers::share;
+use crate::answers::share::RecoveryFindings;
 use crate::base::ids::Uuid;
 use crate::base::text::shell_quote_path;
 use crate::cli::context::{Context, InputRequest};
@@ -177,8 +177,7 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     }
     drop(progress);
 
-    args.show(&recovery, alternative, ctx, console)?;
-    Ok(share::of_recovery(recovery.may_have_losses()))
+    args.show(&recovery, alternative, ctx, console)
 }
 
 impl RecoverArgs {
@@ -217,18 +216,24 @@ impl RecoverArgs {
         alternative: Option<SimplerRepair>,
         ctx: &Context,
         console: &mut Console<'_>,
-    ) -> Result<(), Failure> {
+    ) -> CommandResult {
+        // Without it, `audit` may not find the damage that its steps are for.
+        let needs_deep = alternative == Some(SimplerRepair::ByHand) && recovery.read_bytes > 0;
+        let flags: &[&str] = if needs_deep { &["--deep"] } else { &[] };
+        let findings = RecoveryFindings {
+            topic_count: recovery.repaired_cluster.topics,
+            partition_count: recovery.repaired_cluster.partitions,
+            notes: &recovery.notes,
+            may_have_losses: recovery.may_have_losses(),
+            has_unread_replicas: !recovery.unread_replicas.is_empty(),
+            simpler_repair: alternative,
+        };
+        let answer = findings.answer(&ctx.suggested_command(&["audit"], &self.paths, flags));
+
         match self.format {
             DocumentFormat::Text => {
-                // Without it, `audit` may not find the damage that its steps are for.
-                let needs_deep =
-                    alternative == Some(SimplerRepair::ByHand) && recovery.read_bytes > 0;
-                let flags: &[&str] = if needs_deep { &["--deep"] } else { &[] };
-                let audit = ctx.suggested_command(&["audit"], &self.paths, flags);
-
                 let saved = self.out.as_deref().map(shell_quote_path);
-                let page =
-                    recovery_page(recovery, alternative, &audit, saved.as_deref(), self.verbose);
+                let page = recovery_page(recovery, &answer, saved.as_deref(), self.verbose);
                 console.show(&page)?;
             }
             DocumentFormat::Json => {
@@ -244,7 +249,7 @@ impl RecoverArgs {
                 json::print(&document, console.out)?;
             }
         }
-        Ok(())
+        Ok(answer)
     }
 }
 

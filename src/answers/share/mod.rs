@@ -1,6 +1,10 @@
 //! The answers of the commands that write files for others. They have done their job even for a
 //! broken cluster, so only what is missing from their output changes the status.
 
+mod recovery;
+
+pub(crate) use recovery::RecoveryFindings;
+
 use super::input::AssessedClusters;
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
@@ -14,11 +18,6 @@ pub(crate) fn of_export(assessed: &AssessedClusters) -> Answer {
     let states = assessed.clusters.iter().map(|it| it.cluster.best_node().state());
     let doubts = states.flat_map(|state| state.doubt()).chain(assessed.doubt);
     of_report(&assessed.clusters, &assessed.read_errors).with_doubts(doubts)
-}
-
-/// For `recover`, whose plan may not restore everything.
-pub(crate) fn of_recovery(may_have_losses: bool) -> Answer {
-    Answer::shown().with_doubts(may_have_losses.then_some(Doubt::LostRecords))
 }
 
 /// For `report`, whose page describes any damage.
