@@ -1,6 +1,6 @@
 //! What an outage would cost, and which brokers can be shut down.
 
-use super::outage_wording::{headline_of_each, headline_of_one};
+use super::outage_wording::{describe_further_assumptions, headline_of_each, headline_of_one};
 use super::{Obstacle, StepAnswer, StepBasis, StepWording};
 use crate::base::answer::{Answer, AnswerStatus};
 use crate::base::caveat::{Caveat, CaveatCode};
@@ -54,13 +54,19 @@ impl<'a> OutageReview<'a> {
     }
 
     pub(crate) fn answer(&self) -> StepAnswer {
+        let mut assumption = None;
         let headline = match self.brokers_and_racks() {
             Some((brokers, racks)) => headline_of_each(brokers, racks),
-            None => headline_of_one(&self.outages[0]),
+            None => {
+                let outage = &self.outages[0];
+                let assumed = describe_further_assumptions(outage);
+                assumption = assumed.map(|clause| format!("This assumes that {clause}."));
+                headline_of_one(outage)
+            }
         };
         let doubts = PossibleHarm::of_all(self.judged_outages()).to_doubts();
         let open_questions = Vec::from_iter(doubts.iter().map(|it| to_sentence(&it.summary)));
-        let wording = StepWording { headline, assumption: None, open_questions };
+        let wording = StepWording { headline, assumption, open_questions };
         self.basis.complete(self.judge(), wording)
     }
 

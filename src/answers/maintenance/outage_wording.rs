@@ -103,6 +103,18 @@ fn merge_assumptions(outages: &[&Outage<'_>]) -> OutageAssumptions {
     all
 }
 
+/// What an outage takes for granted about the quorum, as a clause. `None` if [`describe_impact`]
+/// says all of that.
+pub(crate) fn describe_further_assumptions(outage: &Outage<'_>) -> Option<String> {
+    let names_voters = !outage.is_harmful()
+        && outage.possible_harm().is_empty()
+        && !outage.assumptions.healthy_voters.is_empty();
+    if names_voters && !outage.rests_on_routes() {
+        return None;
+    }
+    Outage::describe_quorum_assumptions([outage])
+}
+
 /// Each assumption as a clause that follows "if".
 fn list_conditions(assumptions: &OutageAssumptions) -> Vec<String> {
     let mut conditions = Vec::new();

@@ -299,6 +299,11 @@ impl<'a> Outage<'a> {
         Some(join_and(clauses))
     }
 
+    /// Whether anything is taken for granted about how the nodes reach the remaining voters.
+    pub(crate) fn rests_on_routes(&self) -> bool {
+        self.cluster.routes.has_files() || !self.assumptions.reach_other_voters.is_empty()
+    }
+
     /// Adds the partitions of later topics.
     fn merge(&mut self, other: Self) {
         self.partitions_losing_replica += other.partitions_losing_replica;

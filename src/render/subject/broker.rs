@@ -2,7 +2,9 @@
 
 use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
-use crate::answers::maintenance::outage_wording::{describe_impact, describe_shutdown};
+use crate::answers::maintenance::outage_wording::{
+    describe_further_assumptions, describe_impact, describe_shutdown,
+};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
@@ -156,6 +158,9 @@ fn describe_stop(
         rows.push(Row::new("Topics", describe_topics(outage)));
     }
     rows.extend(outage_summary_rows(outage));
+    if let Some(assumed) = describe_further_assumptions(outage) {
+        rows.push(Row::new("Assumed", assumed));
+    }
     if derived.state().image().is_incomplete() {
         let text = "some records, which are missing or cannot be read";
         rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));

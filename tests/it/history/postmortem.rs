@@ -3,7 +3,7 @@
 use super::one_story::Unpacked;
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{LogBuilder, WRITE_TIME, remove_acl, scram};
-use crate::support::samples;
+use crate::support::{self, project, samples};
 use kraftlens::internal::base::ids::{Offset, Timestamp, Uuid};
 use kraftlens::internal::cli::run_in_process;
 use serde_json::{Value, json};
@@ -155,6 +155,36 @@ fn markdown_says_that_outages_may_be_missing() {
         let out = kraftlens(["history", &aged(twin), "payments", "--intervals", "-omarkdown"]).out;
         assert_eq!(out.contains("may be missing"), may_miss, "{out}");
     }
+}
+
+#[test]
+fn text_says_that_outages_may_be_missing_only_if_asked_about_them() {
+    let kept = aged("kept");
+    for (question, may_miss) in [
+        ("payments --intervals", true),
+        ("payments --to 1100", true),
+        ("payments", false),
+        ("--intervals --only no-leader", false),
+    ] {
+        let ran = kraftlens(["history", &kept].into_iter().chain(question.split(' ')));
+        assert_eq!(ran.err.contains("outages may be missing before"), may_miss, "{question}");
+    }
+}
+
+/// The log ends 6s after broker 4 went down. One of its partitions is back by then.
+#[test]
+fn an_outage_that_lasts_as_long_as_its_cause_has_no_duration_of_its_own() {
+    let dir = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let node = support::unpack(&archive, "busy/unclean/controller-1", dir.path());
+    let out = kraftlens(["history", arg(&node)]).out;
+    let line_of = |title| out.lines().find(|line| line.contains(title)).unwrap();
+
+    let last = line_of("broker 4 down for");
+    assert!(last.contains("7 partitions go offline"), "{last}");
+    assert_eq!(last.matches("for at least").count(), 1, "{last}");
+    // These writes were refused for less time than broker 5 has been down.
+    assert!(line_of("broker 5 down for").contains("acks=all, the longest for"), "{out}");
 }
 
 #[test]

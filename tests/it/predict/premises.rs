@@ -68,6 +68,16 @@ fn majority_is_not_promised_for_voters_that_were_not_checked() {
 }
 
 #[test]
+fn what_a_pass_assumes_is_in_its_first_lines_and_nowhere_else() {
+    let ran = kraftlens(["whatif", arg(&samples().join("aged/whole")), "4"]);
+    assert_eq!(ran.status, 0);
+    let (opening, rest) = ran.out.split_once("\n\n").unwrap();
+    for limit in ["healthy", "Not checked"] {
+        assert!(opening.matches(limit).count() == 1 && !rest.contains(limit), "{}", ran.out);
+    }
+}
+
+#[test]
 fn voters_that_advertise_one_address_must_not_become_dynamic() {
     let dir = case("quorum/dynamic-quorum-of-localhost");
     for (name, is_safe) in [("before", false), ("real-names", true)] {

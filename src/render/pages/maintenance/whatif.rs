@@ -259,9 +259,6 @@ pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("New leaders", join_and(leaders)));
     }
-    if let Some(assumed) = Outage::describe_quorum_assumptions([outage]) {
-        rows.push(Row::new("Assumed", assumed));
-    }
     if !outage.could_be_cut_off.is_empty() {
         rows.push(Row::note("A broker that is cut off is fenced, and its replicas go offline."));
         let text = format!(
