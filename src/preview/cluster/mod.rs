@@ -79,13 +79,14 @@ impl<'a> Cluster<'a> {
         let voters = first.quorum().voter_ids().into_iter().map(|id| id.0);
         let nodes = first.cluster().brokers().keys().copied().chain(voters);
         let releases = nodes.map(|node| possible_releases(first, node)).reduce(ReleaseRange::union);
+        let configs = EffectiveConfigs::from_files(first, files);
         let logins = files.iter().flat_map(find_logins);
         Self {
             first,
             files,
             state: state.clone(),
             releases: releases.unwrap_or_else(|| possible_releases(first, NO_NODE)),
-            brokers: topics::Brokers::new(first),
+            brokers: topics::Brokers::new(first, configs),
             topic_names: None,
             acls: None,
             node_passwords: logins.map(|login| (login.credential(), None)).collect(),

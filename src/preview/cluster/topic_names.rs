@@ -18,7 +18,7 @@ impl TopicNames {
         self.0.remove(name.as_bytes());
     }
 
-    /// The names, in order, that have one of the characters in each position. `None` stands for any.
+    /// The names, in order, that have one of the characters in each position. `None` allows any.
     pub(super) fn find(&self, pattern: &[Option<&[u8]>]) -> Vec<String> {
         let mut prefixes = vec![Vec::new()];
         for characters in pattern {

@@ -12,7 +12,10 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::releases::Release;
 use crate::kafka::{is_legal_topic_name, levels};
 use crate::model::Id;
-use crate::model::effective_configs::keys::{DEFAULT_REPLICATION_FACTOR, Key, NUM_PARTITIONS};
+use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::effective_configs::keys::{
+    CLEANUP_POLICY, DEFAULT_REPLICATION_FACTOR, Key, MIN_ISR, NUM_PARTITIONS,
+};
 use crate::preview::request::{Layout, NewPartitions, NewTopic, TopicPattern};
 use crate::preview::{PreviewError, Stop, refuse};
 use crate::record::{RecordBuilder, record};
@@ -28,7 +31,7 @@ const USUAL_REPLICAS: usize = 3;
 
 /// The registered brokers, which no command changes.
 pub(super) struct Brokers {
-    /// Those that are up come first, so that no stand-in for a placement is worse than Kafka's.
+    /// The most harmless first, so that a stand-in has only the risks of every placement.
     ids: Vec<i32>,
     up: BTreeSet<i32>,
     /// The directory that a new replica gets at first.
@@ -36,7 +39,7 @@ pub(super) struct Brokers {
 }
 
 impl Brokers {
-    pub(super) fn new(image: &Image) -> Self {
+    pub(super) fn new(image: &Image, configs: EffectiveConfigs<'_>) -> Self {
         let mut brokers =
             Self { ids: Vec::new(), up: BTreeSet::new(), directories: HashMap::new() };
         for (id, broker) in image.cluster().brokers() {
@@ -49,7 +52,15 @@ impl Brokers {
             let only = view.and_then(|view| view.log_dirs.iter().exactly_one().ok());
             brokers.directories.insert(*id, only.unwrap_or(Uuid::UNASSIGNED));
         }
-        brokers.ids.sort_by_key(|id| !brokers.up.contains(id));
+
+        brokers.ids.sort_by_cached_key(|id| {
+            let compacts = configs.get(CLEANUP_POLICY, *id).map(|policy| policy.compacts);
+            let min_isr = configs.get(MIN_ISR, *id).known().copied();
+            // An unknown value comes after the harmless one, and before those that are a risk.
+            let by_policy = (compacts.known() == Some(&true), compacts.may_be(&true));
+            let by_min_isr = (min_isr.unwrap_or(1), min_isr.is_none());
+            (!brokers.up.contains(id), by_policy, by_min_isr)
+        });
         brokers
     }
 

@@ -109,7 +109,7 @@ impl<'a> EffectiveConfigs<'a> {
             controllers.push(NO_NODE);
         }
 
-        // Kafka: from 4.3 on, the broker that forwards the request fills in what it sets (KIP-1211).
+        // Kafka: from 4.3 on, the forwarding broker fills in what it sets (KIP-1211).
         let of_brokers = image.cluster().brokers().keys().filter_map(move |&id| {
             if possible_releases(image, id).newest < Release::new(4, 3) {
                 return None;

@@ -273,6 +273,17 @@ fn a_broker_that_is_down_gives_a_new_topic_no_risk() {
 }
 
 #[test]
+fn the_default_of_one_broker_is_a_risk_only_if_every_placement_has_it() {
+    let create = |replicas: i32| {
+        let min_isr = config(4, "1", "min.insync.replicas", Some(&replicas.to_string()));
+        let script = format!("kafka-topics --create --topic new --replication-factor {replicas}");
+        Cluster::with(KAFKA_4_1, &[min_isr]).changes(script)
+    };
+    assert_eq!(create(2), ["added topic:new []"]);
+    assert_eq!(create(3), ["added topic:new [min-isr-above-replicas]"]);
+}
+
+#[test]
 fn a_default_size_is_used_only_if_it_is_known() {
     let cluster = Cluster::new();
     let script = "kafka-topics --create --topic new";
@@ -305,8 +316,10 @@ fn a_password_is_never_shown_and_cannot_be_guessed() {
     let after = cluster.after(&[scram("alice", 2, 3, 4096)]);
     let outputs = |password: &str| {
         let script = format!(
-            "kafka-configs --alter --user alice --add-config 'SCRAM-SHA-512=[password={password}]'\n\
-             kafka-configs --alter --broker 1 --add-config listener.name.ext.ssl.key.password={password}\n\
+            "kafka-configs --alter --user alice --add-config \
+                 'SCRAM-SHA-512=[password={password}]'\n\
+             kafka-configs --alter --broker 1 --add-config \
+                 listener.name.ext.ssl.key.password={password}\n\
              kafka-configs --alter --user bob --add-config 'SCRAM-SHA-512=[{password}]'\n\
              kafka-configs --alter --topic ledger --add-config a=b,{password}=c\n\
              kafka-configs --alter --topic ledger --add-config retention.ms={password}"
