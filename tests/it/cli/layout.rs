@@ -54,7 +54,15 @@ fn assert_first_step_is_on_screen(path: &Path) -> bool {
     if step["action"]["fix"] == "retire" {
         assert_shows(&screen, step["command"]["argv"][1].as_str().unwrap());
     } else {
-        assert_shows(&screen, summary[condition.len()..].trim_start_matches(", "));
+        let mut instruction = summary[condition.len()..].trim_start_matches(", ");
+        // The headline may have named the node.
+        if instruction.starts_with("on node")
+            && let Some((node, rest)) = instruction.split_once(", ")
+        {
+            assert_shows(&screen, node);
+            instruction = rest;
+        }
+        assert_shows(&screen, instruction);
     }
     true
 }

@@ -130,7 +130,7 @@ fn restart_waits_for_a_dead_broker_to_catch_up() {
     let file = cluster.join("broker-4/server.properties");
     fs::write(&file, fs::read_to_string(&file).unwrap() + "\nnum.io.threads=8\n").unwrap();
 
-    let waits = || assert_status(cluster, "audit", 1).contains("wait until node 5 has caught up");
+    let waits = || assert_status(cluster, "audit", 1).contains("Wait until node 5 has caught up");
     assert!(!waits());
     put_in_place(&node);
     assert!(waits());

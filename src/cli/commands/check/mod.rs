@@ -98,7 +98,8 @@ impl<'a> CheckRequest<'a> {
             lists_disproved: check_args.verbose && command != CheckCommand::Info,
             ..DiagnoseOptions::default()
         };
-        options.audit_options.lists_every_place = check_args.verbose;
+        options.audit_options.lists_every_place =
+            check_args.verbose || !matches!(check_args.format, CheckFormat::Text);
 
         let fail_on = check_args.fail_on.unwrap_or(if command == CheckCommand::Info {
             FailOn::Never
