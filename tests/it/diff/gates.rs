@@ -72,7 +72,7 @@ fn first_retention_is_unrated_without_the_brokers_files() {
     }
 
     let ran = case.expect(0, &format!("diff ./before ./near-miss {HIGH_SETTINGS}"));
-    assert!(ran.out.starts_with("medium"), "{}", ran.out);
+    assert!(ran.out.contains("\nmedium "), "{}", ran.out);
     case.expect(0, "diff ./before ./after --fail-on topic-removed");
 
     let ran = case.expect(1, "diff ./before ./after -o json");
