@@ -538,12 +538,7 @@ fn operation_rows(diagnosis: &Diagnosis) -> Vec<Row> {
 }
 
 /// What an answer could not take into account, as a sentence.
-pub(crate) fn describe_not_checked(entries: &[NotChecked]) -> Option<String> {
-    describe_not_checked_in(entries, Detail::Overview)
-}
-
-/// The same for a command that has `-v`.
-pub(crate) fn describe_not_checked_in(entries: &[NotChecked], detail: Detail) -> Option<String> {
+pub(crate) fn describe_not_checked(entries: &[NotChecked], detail: Detail) -> Option<String> {
     let list = entries.iter().map(|entry| entry.text(detail)).join(", ");
     (!entries.is_empty()).then(|| format!("Not checked: {list}."))
 }

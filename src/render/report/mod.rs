@@ -400,7 +400,8 @@ impl ClusterReport<'_> {
     /// What these files cannot show, a sentence each.
     fn describe_unknowns(&self) -> Vec<String> {
         let cluster = &self.assessment.cluster;
-        let mut gaps = Vec::from_iter(describe_not_checked(&self.summary.not_checked));
+        let mut gaps =
+            Vec::from_iter(describe_not_checked(&self.summary.not_checked, Detail::Overview));
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))

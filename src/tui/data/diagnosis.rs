@@ -8,7 +8,7 @@ use crate::answers::dead_node::find_doubt;
 use crate::answers::maintenance::StepBasis;
 use crate::answers::maintenance::outage::judge_stops;
 use crate::base::problem::{Problems, Severity, Subjects};
-use crate::base::text::{Thousands, capitalize, join_with_noun};
+use crate::base::text::{Detail, Thousands, capitalize, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, IncompleteState};
@@ -88,7 +88,7 @@ impl DiagnosisSummary {
             ClusterSummary::beside_state(&assessment, &ctx.state, !ctx.log_position.is_end);
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_checked = describe_not_checked(&summary.not_checked);
+        let not_checked = describe_not_checked(&summary.not_checked, Detail::Overview);
         let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()

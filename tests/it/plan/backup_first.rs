@@ -349,7 +349,7 @@ fn brokers_that_were_shut_down_are_not_taken_to_be_running() {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn page_points_to_the_guide_once_if_it_asks_for_a_backup() {
     let guide = std::fs::read_to_string(project().join("docs/recovery.md")).unwrap();
-    assert!(guide.contains("\n## Reading a backup\n"));
+    assert!(guide.contains("# Reading a backup\n"));
     let count = |command: &[&str], path: &Path| {
         let page = kraftlens([command, &[arg(path)]].concat()).out;
         page.matches("docs/recovery.md#reading-a-backup").count()

@@ -9,7 +9,7 @@ use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, Diagnosis, count_by_severity, describe_assumptions};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
-use crate::render::pages::info::{SummaryFrame, describe_not_checked_in};
+use crate::render::pages::info::SummaryFrame;
 use crate::render::pages::verify::verified_rows;
 use crate::render::{self, Page, Row, Tone};
 use std::path::Path;
@@ -82,7 +82,8 @@ fn add_config_files(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page)
         page.blank_line();
         page.add_lone_problem(problem, is_verbose);
     }
-    if let Some(text) = render::describe_not_checked(&audit.not_checked) {
+    let detail = Detail::from_verbose(is_verbose);
+    if let Some(text) = render::describe_not_checked(&audit.not_checked, detail) {
         page.blank_line();
         page.line(text, Tone::Dim);
     }
@@ -258,7 +259,7 @@ fn add_footer(
     }
 
     let detail = Detail::from_verbose(report.request.check_args.verbose);
-    let mut left_out = Vec::from_iter(describe_not_checked_in(not_checked, detail));
+    let mut left_out = Vec::from_iter(render::describe_not_checked(not_checked, detail));
     if !more.is_empty() && !report.request.check_args.verbose {
         left_out.push(format!("Use -v to see {}.", more.join(" and ")));
     }
