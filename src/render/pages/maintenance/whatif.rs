@@ -8,13 +8,15 @@ use crate::answers::maintenance::outage_wording::{
 };
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
-    Detail, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
+    Detail, MAX_LISTED, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
 };
 use crate::predict::outage::{AffectedPartition, Impact, Outage, RemainingVoters};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+
+const BROKER: &str = "Broker";
 
 /// `basis` says which state the answer is about. `command` makes the command line that shows a
 /// single part.
@@ -37,7 +39,7 @@ fn add_each_outage(
     command: impl Fn(&str) -> String,
     page: &mut Page,
 ) {
-    let mut rows = part_rows("Broker", brokers, describe_broker_outage);
+    let mut rows = part_rows(BROKER, brokers, describe_broker_outage);
     rows.extend(part_rows("Rack", racks, describe_impact));
     if let Some(first) = brokers.first() {
         rows.extend(controller_rows(first));
@@ -99,8 +101,12 @@ fn part_rows(noun: &str, all: &[Outage<'_>], describe: fn(&Outage<'_>) -> String
     if !left_out.is_empty() {
         let mut text = format!("and {} more (use -o json)", Thousands(left_out.len() as u64));
         let harmful = left_out.iter().filter(|outage| outage.is_harmful());
-        let names = join_all(harmful.map(|outage| part_name(outage)));
-        if !names.is_empty() {
+        let names = Vec::from_iter(harmful.map(|outage| part_name(outage)));
+        // The headline names all the brokers that can stop, but not all such racks.
+        if noun == BROKER && names.len() > MAX_LISTED {
+            text += &format!("; the cluster cannot afford to lose {} of these", names.len());
+        } else if !names.is_empty() {
+            let names = join_all(names);
             text += &format!("; of these, the cluster cannot afford to lose {names}");
         }
         rows.push(Row::new("", text));
