@@ -360,6 +360,7 @@ impl Cluster<'_> {
 
         self.names_log_dirs |= assignment.names_log_dirs;
         if !is_in_place {
+            isr.sort_unstable();
             self.apply(&change.set("Isr", isr))?;
         }
         Ok(())

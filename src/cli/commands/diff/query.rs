@@ -7,6 +7,7 @@ use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::ChangeRows;
 use crate::query::table::Query;
+use crate::render::Page;
 use crate::render::formats::markdown::write_page;
 use crate::render::formats::results::{ResultFormat, ResultStyle, ResultWriter};
 use crate::render::formats::rows::RowFormat;
@@ -42,8 +43,15 @@ pub(super) fn print_table(run: &Run<'_>, console: &mut Console<'_>) -> io::Resul
         DiffFormat::Markdown => ResultFormat::Markdown,
     };
     if format == ResultFormat::Markdown {
-        let caveats = run.saved_caveats(&question.answer());
-        let mut page = markdown::introduction(run, inputs.caveats(&caveats));
+        let answer = question.answer();
+        let mut caveats = run.saved_caveats(&answer);
+        let mut page = Page::default();
+        // The document is handed on without stderr, which has the refusals.
+        if inputs.preview.is_some() {
+            page.add_headline(answer.verdict.headline());
+            caveats.retain(|caveat| !answer.is_in_headline(caveat));
+        }
+        page.append(markdown::introduction(run, inputs.caveats(&caveats)));
         if inputs.compares_by_name
             && let Some(warning) = question.describe_states()
         {

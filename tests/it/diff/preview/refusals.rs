@@ -198,6 +198,8 @@ fn a_refusal_fails_in_every_format_whatever_is_selected() {
             assert_eq!(text.matches(words).count(), 1, "{options:?}: {text}");
         }
     }
+    let table = cluster.preview(&script, &["--count-by", "kind", "-o", "markdown"]);
+    assert!(table.out.contains("topic ledge does not exist"), "{}", table.out);
     assert_eq!(cluster.preview(&script, &["-q", "--only", "acls"]).status, 1);
 
     // The later line is rated too, and no approval would let the file pass.

@@ -135,7 +135,7 @@ fn a_reassignment_is_rated_as_it_would_end() {
     ]}"#;
     let end = partition_change(0)
         .set("Replicas", vec![3, 2])
-        .set("Isr", vec![3, 2])
+        .set("Isr", vec![2, 3])
         .set("Leader", 3)
         .set("Directories", vec![D1; 2]);
     let real = kraftlens(["diff", arg(&cluster.path), arg(&cluster.after(&[end])), "-o", "json"]);
