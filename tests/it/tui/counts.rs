@@ -94,3 +94,12 @@ fn only_a_column_of_a_table_can_be_chosen() {
     let (_, screen, _dir) = open(&["7", "#"]);
     assert!(screen.contains("nothing to count here"), "{screen}");
 }
+
+#[test]
+fn a_column_that_is_computed_only_on_request_can_be_counted() {
+    for column in ["overrides", "canStop"] {
+        let (browser, screen, _dir) = open(&["4", &format!("#{column}<Enter>")]);
+        assert!(screen.contains(&format!("Brokers by {column}")), "{screen}");
+        assert!(!groups(&browser).is_empty());
+    }
+}

@@ -443,7 +443,7 @@ impl View for TableView {
 
     /// Those on the screen come first.
     fn countable_columns(&self) -> Vec<&'static Field> {
-        let others = self.kind.fields().filter(|field| !self.column_fields.contains(field));
+        let others = self.kind.queried_fields().filter(|field| !self.column_fields.contains(field));
         self.column_fields.iter().copied().chain(others).collect()
     }
 
