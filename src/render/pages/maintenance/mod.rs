@@ -6,7 +6,7 @@ pub(crate) mod whatif;
 use crate::answers::maintenance::StepAnswer;
 use crate::base::answer::AnswerStatus;
 use crate::base::text::{Detail, Thousands};
-use crate::render::pages::info::describe_not_checked_in;
+use crate::render::pages::info::describe_not_checked;
 use crate::render::{Page, Row, Tone};
 
 /// How many brokers or partitions are shown; JSON has them all.
@@ -34,7 +34,7 @@ fn step_page(
         return page;
     }
 
-    let mut not_checked = describe_not_checked_in(&step.not_checked, detail);
+    let mut not_checked = describe_not_checked(&step.not_checked, detail);
     if step.answer.status() == AnswerStatus::Clear {
         page.optional_line(not_checked.take(), Some(Tone::Dim));
     }
