@@ -10,6 +10,7 @@
 //!     cargo bench --bench commands -- --series     # only a year of nightly bundles
 //!     cargo bench --bench commands -- --week       # only a week, with and without an operator
 //!     cargo bench --bench commands -- --queries    # only the queries of `history`; needs jq
+//!     cargo bench --bench commands -- --preview    # only `diff --preview` of a long script
 //!     cargo bench --bench commands -- --whatif     # `whatif`, `preflight` and lost disks
 //!     cargo bench --bench commands -- --server-log # `explain` of 1 GB, against `grep`
 //!
@@ -26,7 +27,8 @@ use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use large::Disks;
 use large::busy::{
-    IDLE_INTERVAL_MS, OPERATOR_USERS, SPARSE_INTERVAL_MS, write_operator_week, write_week,
+    IDLE_INTERVAL_MS, OPERATOR_USERS, SPARSE_INTERVAL_MS, write_changed_week, write_operator_week,
+    write_week,
 };
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -151,6 +153,9 @@ fn main() -> ExitCode {
     }
     if arguments.iter().any(|arg| arg == "--queries") {
         return measure_queries(dir.path());
+    }
+    if arguments.iter().any(|arg| arg == "--preview") {
+        return measure_preview(dir.path());
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
     if arguments.iter().any(|arg| arg == "--export") {
@@ -394,6 +399,37 @@ fn measure_queries(directory: &Path) -> ExitCode {
         is_too_slow |= speedup < MIN_SPEEDUP_OVER_JQ;
     }
     if is_too_slow { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+/// A preview should cost little more than the diff after the script has really run.
+fn measure_preview(directory: &Path) -> ExitCode {
+    const MAX_DIFFS: f64 = 1.5;
+    const SCRIPT_COMMANDS: u32 = 10_000;
+    let before = directory.join("before/__cluster_metadata-0");
+    let after = directory.join("after/__cluster_metadata-0");
+    let script = directory.join("change.sh");
+    let (text, records) = large::script::generate(SCRIPT_COMMANDS, WEEK_TOPICS);
+    write_week(&before, WEEK_TOPICS, IDLE_INTERVAL_MS);
+    write_changed_week(&after, WEEK_TOPICS, &records);
+    fs::write(&script, text).unwrap();
+
+    let real = ["diff", "PATH", after.to_str().unwrap(), "--assume", "defaults"];
+    let preview = ["diff", "PATH", "--preview", script.to_str().unwrap(), "--assume", "defaults"];
+
+    // A preview that refuses its commands would be fast too.
+    let count_changes = |command: &[&str]| {
+        let mut program = with_path(Command::new(KRAFTLENS), &before, command);
+        let output = program.args(["--count-by", "kind,action", "-o", "csv"]).output().unwrap();
+        String::from_utf8(output.stdout).unwrap()
+    };
+    assert_eq!(count_changes(&preview), count_changes(&real));
+
+    let rounds = [(); 5].map(|()| [&preview[..], &real].map(|it| run(KRAFTLENS, &before, it)));
+    let seconds = median(rounds.map(|[preview, _]| preview));
+    let ratio = median(rounds.map(|[preview, real]| preview / real));
+    let mib = memory(&before, &preview);
+    println!("{SCRIPT_COMMANDS} commands: {seconds:.2} s, {ratio:.2} real diffs, {mib} MiB");
+    if ratio > MAX_DIFFS { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }
 
 /// Compares a week under an operator, which has four times the bytes, with `plain_week`.

@@ -9,7 +9,7 @@ use kraftlens::internal::record::{RecordBuilder, fields, record};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
-const PARTITIONS: u32 = 20;
+pub(super) const PARTITIONS: u32 = 20;
 const WEEK_BROKERS: i32 = 36;
 const MINUTE: i64 = 60_000;
 const HOUR: i64 = 60 * MINUTE;
@@ -64,16 +64,15 @@ fn registration(broker: i32, process: u64) -> RecordBuilder {
         .set("Features", vec![range])
 }
 
-fn credential(user: u32) -> Vec<u8> {
+pub(super) fn credential(user: u32) -> RecordBuilder {
     let secret = user.to_be_bytes().repeat(16);
-    let credential = record("UserScramCredentialRecord", 0)
+    record("UserScramCredentialRecord", 0)
         .set("Name", &*format!("service-account-{user:04}"))
         .set("Mechanism", 2i8)
         .set("Salt", &secret[..24])
         .set("StoredKey", &secret[..])
         .set("ServerKey", &secret[..])
-        .set("Iterations", 4096);
-    bytes(credential)
+        .set("Iterations", 4096)
 }
 
 fn registration_change(broker: i32, name: &str, value: i8) -> Vec<Vec<u8>> {
@@ -268,17 +267,22 @@ pub(crate) fn write(directory: &Path) {
 /// Kafka's retention, only the last three hourly snapshots are there. On the second day all brokers
 /// restart in turn. In the last hour, broker 23 dies.
 pub(crate) fn write_week(directory: &Path, topics: u32, idle_interval_ms: i64) -> PathBuf {
-    run_for_a_week(BusyCluster::new(WEEK_BROKERS, topics, idle_interval_ms), directory)
+    run_for_a_week(BusyCluster::new(WEEK_BROKERS, topics, idle_interval_ms), directory, &[])
+}
+
+/// Like [`write_week`], with these records at the end.
+pub(crate) fn write_changed_week(directory: &Path, topics: u32, changes: &[Vec<u8>]) -> PathBuf {
+    run_for_a_week(BusyCluster::new(WEEK_BROKERS, topics, IDLE_INTERVAL_MS), directory, changes)
 }
 
 /// Like [`write_week`], with an operator such as Strimzi that keeps setting each user's credential.
 pub(crate) fn write_operator_week(directory: &Path, topics: u32, users: u32) -> PathBuf {
     let mut cluster = BusyCluster::new(WEEK_BROKERS, topics, IDLE_INTERVAL_MS);
-    cluster.credentials = (0..users).map(credential).collect();
-    run_for_a_week(cluster, directory)
+    cluster.credentials = (0..users).map(credential).map(bytes).collect();
+    run_for_a_week(cluster, directory, &[])
 }
 
-fn run_for_a_week(mut cluster: BusyCluster, directory: &Path) -> PathBuf {
+fn run_for_a_week(mut cluster: BusyCluster, directory: &Path, changes: &[Vec<u8>]) -> PathBuf {
     cluster.tick_over_until(24 * HOUR);
     for broker in 1..=WEEK_BROKERS {
         cluster.restart(broker);
@@ -290,6 +294,7 @@ fn run_for_a_week(mut cluster: BusyCluster, directory: &Path) -> PathBuf {
     cluster.idle_until(cluster.time + 10 * MINUTE);
     cluster.crash(23);
     cluster.tick_over_until(cluster.time + 30 * MINUTE);
+    cluster.write(changes);
 
     let segment = directory.join(segment_name(END));
     std::fs::write(&segment, cluster.log).unwrap();

@@ -8,6 +8,8 @@ pub(crate) mod busy;
 pub(crate) mod nights;
 #[allow(dead_code, reason = "only tests use it")]
 pub(crate) mod nodes;
+#[allow(dead_code, reason = "only benchmarks use it")]
+pub(crate) mod script;
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
