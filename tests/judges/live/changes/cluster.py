@@ -77,8 +77,8 @@ def access_layout(seed):
     return seed // SEEDS_PER_CLUSTER % 3
 
 
-def write_server_properties(seed):
-    """The seeds of one cluster get the same files."""
+def write_server_properties(seed, extra_settings):
+    """The seeds of one cluster get the same files. `extra_settings` has more lines by node ID."""
     choices = random.Random(f"cluster {seed // SEEDS_PER_CLUSTER}")
     retention, retention_of_6 = choices.sample(STATIC_RETENTIONS, 2)
     others = [choices.choice(lines) for lines in OTHER_STATIC_CONFIGS]
@@ -103,6 +103,7 @@ def write_server_properties(seed):
             f"log.dirs=node-{node}/data",
             f"super.users=User:ANONYMOUS;User:{super_user}",
             f"allow.everyone.if.no.acl.found={str(is_open).lower()}",
+            extra_settings.get(node, ""),
             SETTINGS,
         ]
         home = LIVE / f"node-{node}"
@@ -119,14 +120,14 @@ def write_tool_scripts(directory):
 
 
 class Cluster:
-    """The nodes run the given release. The tools are always the newest, as a revert script asks."""
+    """The nodes run the given release. By default, the tools are the newest."""
 
-    def __init__(self, release, seed):
-        write_server_properties(seed)
+    def __init__(self, release, seed, tools_release=None, extra_settings=None):
+        write_server_properties(seed, extra_settings or {})
         write_tool_scripts(LIVE / "work/bin")
         write_hosts(LIVE / "work", ["localhost"])
         self.kafka = Nodes(lambda _: release, log="kafka.log", directory=LIVE)
-        self.tools = Tools("localhost:9104", LIVE, "kafka.log")
+        self.tools = Tools("localhost:9104", LIVE, "kafka.log", tools_release)
 
         for node in (1, *BROKERS):
             self.kafka.format(node)
@@ -232,6 +233,10 @@ class Cluster:
         (folder / "kafka.json").write_text(json.dumps(facts))
         return facts
 
+    def run_line(self, line):
+        """Runs one command of a script."""
+        return self.tools.run(line)
+
     def run_script(self, script, may_delete):
         """Runs a script in bash. Returns its status, its output, and the runs of the tools."""
         ours, theirs = socket.socketpair()
@@ -256,7 +261,7 @@ class Cluster:
             theirs.close()
 
             for line in ours.makefile():
-                run = self.tools.run(line)
+                run = self.run_line(line)
                 runs.append(run)
                 print(f"$ {run.command}", file=output)
                 # A real tool takes seconds to start, in which the brokers would catch up.
