@@ -161,6 +161,7 @@ impl Seeds {
             "filter" => filters(),
             "described" => texts(DESCRIBED_CONFIGS),
             "expect" => texts(EXPECTED_CHANGES),
+            "preview" => texts(CHANGE_FILES),
             "browser" => texts(SCRIPTS),
             _ => Vec::new(),
         }
@@ -455,6 +456,29 @@ const EXPECTED_CHANGES: &[&str] = &[
     r#"{"changes":[{"object":"broker:1","path":"/","risks":[],"action":"changed",
         "fields":[{"name":"endpoints.A","before":{"host":"a","port":1}}]}]}"#,
     "\u{feff}# é\r\n{\"object\":\"feature:metadata.version\",\"after\":\"4.1-IV1\"},\r\n",
+];
+
+/// Their passwords are `cluster::PASSWORD`.
+const CHANGE_FILES: &[&str] = &[
+    "#!/bin/bash\nset -euo pipefail\nB=localhost:9092 # ours\n\
+     bin/kafka-topics.sh --bootstrap-server \"$B\" --create --topic a.b \\\n\
+     \t--partitions=2 --replication-factor 1 --config cleanup.policy=compact,delete\n\
+     kafka-topics --alter --topic a.b --partitions 3\nkafka-topics --delete --topic 'a[.]b'\n",
+    "$ kafka-topics --create --if-not-exists --topic t --replica-assignment 1:2,2:1\r\n\
+     $ kafka-topics --describe --topic t\r\n",
+    "kafka-configs --alter --topic orders --add-config 'retention.ms=1,cleanup.policy=[compact]'\n\
+     kafka-configs --alter --entity-type topics --entity-name orders --delete-config retention.ms",
+    "kafka-configs --alter --broker-defaults --add-config log.retention.ms=60000\n\
+     kafka-configs --alter --broker 1 --add-config listener.name.a.ssl.key.password=hunter2-sesame",
+    "kafka-configs --alter --user a --add-config \"SCRAM-SHA-256=[password=hunter2-sesame]\"\n\
+     kafka-configs --alter --user a --delete-config SCRAM-SHA-256",
+    "kafka-configs --alter --user-defaults --client c --add-config producer_byte_rate=1e6\n\
+     kafka-configs --alter --ip 10.0.0.1 --add-config connection_creation_rate=5",
+    "kafka-acls --add --allow-principal 'User:*' --producer --consumer --topic t --group g\n\
+     kafka-acls --add --deny-principal User:a --deny-host ::1 --cluster --operation Alter\n\
+     kafka-acls --remove --force --topic t --resource-pattern-type match",
+    "for t in a b; do echo hunter2-sesame | kafka-topics --delete --topic $(cat {a,b}*); done",
+    r#"{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[2,1]}]}"#,
 ];
 
 fn filters() -> Vec<Vec<u8>> {

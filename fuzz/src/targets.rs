@@ -16,6 +16,7 @@ use kraftlens::internal::image::rewind::longest_log;
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, TrustMode};
 use kraftlens::internal::model::Kind;
+use kraftlens::internal::preview::ChangeFile;
 use kraftlens::internal::query::table::{Filter, Table, select};
 use kraftlens::internal::query::tree::{self, GlobPattern, Secrets, Tree};
 use kraftlens::internal::record::schema::{self, Schemas};
@@ -52,6 +53,7 @@ pub const ALL: &[Target] = &[
     ("filter", filter),
     ("described", described),
     ("expect", expect),
+    ("preview", preview),
     #[cfg(feature = "cli")]
     ("browser", browser),
 ];
@@ -954,6 +956,36 @@ pub fn expect(data: &[u8]) {
         if let Ok(report) = check_plan(&plan, &comparison, true, false) {
             assert!(report.deviations.iter().all(|it| it.kind.name() != "extra"), "{report:?}");
         }
+    });
+}
+
+/// `diff --preview`: an error never repeats a password, a refusal names a line of the file, and
+/// the records that the commands lead to are valid.
+pub fn preview(data: &[u8]) {
+    thread_local! {
+        /// Unlike `STATE`, it has brokers that are up.
+        static HEALTHY: State = {
+            let path = small_sample().with_file_name("before.checkpoint");
+            let log = Log::open(&path, &LogOptions::default());
+            State::read(Arc::new(log.expect("the sample is readable")))
+        };
+    }
+    let file = match ChangeFile::parse(data) {
+        Ok(file) => file,
+        Err(error) => return assert!(!error.to_string().contains(cluster::PASSWORD), "{error}"),
+    };
+    HEALTHY.with(|state| {
+        let Ok(rehearsal) = file.rehearse(state, &[]) else {
+            return;
+        };
+        let lines = 1..=data.split(|byte| *byte == b'\n').count();
+        for refusal in &rehearsal.refusals {
+            assert!(lines.contains(&refusal.line), "{refusal:?}");
+        }
+        assert_eq!(rehearsal.state.damage().count(), 0);
+
+        let selection = Selection::default();
+        black_box(Comparison::new(state, &rehearsal.state, &selection).summary(false, &|| true));
     });
 }
 
