@@ -433,7 +433,7 @@ class Author:
         name = self.topic()
         invalid = self.dice.choice(INVALID_TOPIC_CONFIGS)
         unknown = option("topic", "ordres")
-        create = [option("create"), option("topic", "invoices")]
+        create = [option("create"), option("topic", "refunds")]
         count = option("partitions", self.dice.randint(1, self.topics.get(name, (1,))[0]))
         retention = option("add-config", "retention.ms=1000")
         static = option("add-config", self.dice.choice(STATIC_CONFIGS))

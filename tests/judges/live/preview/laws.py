@@ -24,6 +24,8 @@ ACL_KEYS = [
     "host",
 ]
 RISKS_OF_PLACEMENT = {"single-rack", "rack-tolerance-lost"}
+# If the brokers' cleanup policies differ, the placement decides between these two.
+WORSE_PLACEMENT = {"partitions-added": "keyed-partitions-added"}
 DELETIONS = {"topic-removed", "topic-recreated"}
 LASTING_HARMS = DELETIONS | {"retention-cut", "cleanup-changed"}
 # Each password in a script contains one of these.
@@ -48,7 +50,11 @@ def name_of(change: Change) -> str:
 def values_of(change: Change) -> dict[str, tuple[object, object]]:
     """Without the IDs that Kafka generates, and the directories that brokers choose."""
     fields = (it for it in change["fields"] if it["name"] not in ("id", "directories"))
-    return {it["name"]: (it.get("before"), it.get("after")) for it in fields}
+    values = {it["name"]: (it.get("before"), it.get("after")) for it in fields}
+    if "isr" in values:
+        # Its order is a matter of timing, and no change for `diff`.
+        values["isr"] = tuple(sorted(it or []) for it in values["isr"])
+    return values
 
 
 def risks_by_owner(changes: list[Change], keys: list[str]) -> dict[tuple[str, str], int]:
@@ -185,7 +191,8 @@ class Trial:
         for keys in (["risks"], ["risks", "possibleRisks"]):
             ours = risks_by_owner(previewed, keys)
             for (owner, code), level in risks_by_owner(real, keys).items():
-                if ours.get((owner, code), -1) < level:
+                codes = {code, WORSE_PLACEMENT.get(code, code)}
+                if all(ours.get((owner, it), -1) < level for it in codes):
                     yield f"a risk is missing or lower: {code}", f"{owner} in {keys[-1]}"
 
     def judge_steps(self, previewed: list[Change]) -> Iterator[Fault]:
