@@ -2,6 +2,7 @@
 
 mod expect;
 mod harms;
+mod recorded;
 mod refusals;
 mod requests;
 mod syntax;
