@@ -2,9 +2,11 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::{
-    T, U, acl, cluster, config, partition, partition_change, producer_ids, topic, write,
+    LogBuilder, T, U, acl, broker, cluster, config, feature, partition, partition_change,
+    producer_ids, topic, write,
 };
-use crate::support::{project, samples};
+use crate::support::{copy_dir, project, samples};
+use kraftlens::internal::base::ids::Timestamp;
 use kraftlens::internal::record::RecordBuilder;
 use std::path::Path;
 use std::process::Command;
@@ -17,7 +19,7 @@ fn run(heading: &str, index: usize, directory: &Path) -> (i32, String) {
     let block = section.split("```sh\n").nth(index + 1).unwrap().split("```").next().unwrap();
     let binary = Path::new(env!("CARGO_BIN_EXE_kraftlens")).parent().unwrap();
     let output = Command::new("bash")
-        .args(["-ec", &block.replace("/var/lib/kafka", "kafka")])
+        .args(["-ec", &block.replace("/var/lib/kafka", "kafka").replace("ssh node1 sudo ", "")])
         .env_clear()
         .env("PATH", format!("{}:{}", binary.display(), std::env::var("PATH").unwrap()))
         .current_dir(directory)
@@ -75,6 +77,67 @@ fn nightly_audit_ignores_half_written_batch() {
 }
 
 #[test]
+fn pull_request_needs_fresh_copy_and_harmless_script() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = temp.path().join("kafka/__cluster_metadata-0");
+    let script = temp.path().join("change.sh");
+    let rate = |retention: &str| {
+        let command = "kafka-configs.sh --alter --topic t --add-config retention.ms=";
+        std::fs::write(&script, format!("{command}{retention}")).unwrap();
+        run("Rate a pull", 0, temp.path())
+    };
+    let records = [
+        feature("metadata.version", 25),
+        broker(1, 3, 25, "a", &[]),
+        topic("t", T),
+        partition(T, 0, &[1]),
+        config(2, "t", "cleanup.policy", Some("delete")),
+        config(2, "t", "retention.ms", Some("86400000")),
+    ];
+
+    write(&node, &records);
+    let (status, text) = rate("172800000");
+    assert!(status == 1 && !text.contains("retention.ms"), "{text}");
+
+    let now = Timestamp(jiff::Timestamp::now().as_millisecond());
+    LogBuilder::from_timed(records.iter().map(|record| (now, record))).write(&node);
+    for (retention, expected) in [("172800000", 0), ("1000", 1)] {
+        let (status, text) = rate(retention);
+        assert!(status == expected && text.contains("retention.ms"), "{text}");
+    }
+}
+
+#[test]
+fn deployment_is_held_to_its_script() {
+    let temp = tempfile::tempdir().unwrap();
+    for name in ["before", "after"] {
+        let state = samples().join(format!("{name}.checkpoint"));
+        let out = temp.path().join(format!("{name}.tar.gz"));
+        assert_eq!(kraftlens(["bundle", arg(&state), "--out", arg(&out)]).status, 0);
+    }
+    std::fs::copy(samples().join("change.sh"), temp.path().join("change.sh")).unwrap();
+    let (status, text) = run("Rate a pull", 1, temp.path());
+    assert_eq!(status, 0, "{text}");
+}
+
+#[test]
+fn edited_files_are_rated() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    copy_dir(&node, &temp.path().join("current/node"));
+    for folder in ["current/configs", "edited"] {
+        copy_dir(&samples().join("server-properties"), &temp.path().join(folder));
+    }
+    assert_eq!(run("Rate a pull", 2, temp.path()).0, 0);
+
+    let file = temp.path().join("edited/broker-2.properties");
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text + "log.retention.hours=2\n").unwrap();
+    let (status, text) = run("Rate a pull", 2, temp.path());
+    assert!(status == 1 && text.contains("from 7 days to 2 hours"), "{text}");
+}
+
+#[test]
 fn gate_fails_on_high_risks_only() {
     let temp = tempfile::tempdir().unwrap();
     write_cluster(&temp.path().join("before"), Vec::new());
@@ -98,7 +161,6 @@ fn gate_fails_on_high_risks_only() {
 
 #[test]
 fn production_is_compared_with_its_standby_by_name() {
-    use crate::support::builder::feature;
     let temp = tempfile::tempdir().unwrap();
     let write = |name: &str, id, partitions: &[&[i32]], more: Vec<RecordBuilder>| {
         let mut records = vec![feature("metadata.version", 25), topic("orders", id)];
