@@ -25,7 +25,7 @@ ACL_KEYS = [
 ]
 RISKS_OF_PLACEMENT = {"single-rack", "rack-tolerance-lost"}
 # If the brokers' cleanup policies differ, the placement decides between these two.
-WORSE_PLACEMENT = {"partitions-added": "keyed-partitions-added"}
+RISKS_OF_GROWTH = {"partitions-added", "keyed-partitions-added"}
 DELETIONS = {"topic-removed", "topic-recreated"}
 LASTING_HARMS = DELETIONS | {"retention-cut", "cleanup-changed"}
 # Each password in a script contains one of these.
@@ -107,7 +107,7 @@ class Trial:
 
     def judge(self) -> Iterator[Fault]:
         outcomes = read_outcomes(self.folder)
-        is_accepted = not any(it.refusal for it in outcomes)
+        is_accepted = not any(it.is_refused for it in outcomes)
         status, preview, errors = self.diff("--preview", self.file)
         if not preview:
             self.checks.append("scripts that kraftlens does not read")
@@ -136,11 +136,11 @@ class Trial:
         for outcome in outcomes:
             # Kafka takes a reassignment as a whole.
             reason = ours.get(outcome.line) if outcome.line else next(iter(ours.values()), None)
-            if reason and outcome.refusal:
+            if reason and outcome.is_refused:
                 self.checks.append("refusals that Kafka confirms")
             elif reason:
                 yield "Kafka accepts what is called refused", f"line {outcome.line}: {reason}"
-            elif outcome.refusal:
+            elif outcome.is_refused:
                 self.checks.append("refusals that are not foreseen")
                 if outcome.mistake and is_state_known:
                     yield (
@@ -152,7 +152,7 @@ class Trial:
         # Under `set -e`, the lines after a refusal have not run.
         lines = [it.line for it in outcomes if it.line]
         for line in ours.keys() - lines:
-            if lines and (line < lines[-1] or not outcomes[-1].refusal):
+            if lines and (line < lines[-1] or not outcomes[-1].is_refused):
                 yield "a refusal names a line where no command starts", str(line)
 
     def judge_changes(self, real: list[Change], previewed: list[Change]) -> Iterator[Fault]:
@@ -191,9 +191,18 @@ class Trial:
         for keys in (["risks"], ["risks", "possibleRisks"]):
             ours = risks_by_owner(previewed, keys)
             for (owner, code), level in risks_by_owner(real, keys).items():
-                codes = {code, WORSE_PLACEMENT.get(code, code)}
-                if all(ours.get((owner, it), -1) < level for it in codes):
+                if ours.get((owner, code), -1) >= level:
+                    continue
+                is_growth = code in RISKS_OF_GROWTH and (owner, "partitions-added") in ours
+                if is_growth and self.has_broker_with_own_policy():
+                    self.checks.append("risks that depend on the placement")
+                else:
                     yield f"a risk is missing or lower: {code}", f"{owner} in {keys[-1]}"
+
+    def has_broker_with_own_policy(self) -> bool:
+        state = self.folder / "after.checkpoint"
+        rows = json.loads(kraftlens.output(self.binary, "list", state, "configs", "-o", "json"))
+        return any(it["resource"] and it["name"] == "log.cleanup.policy" for it in rows["rows"])
 
     def judge_steps(self, previewed: list[Change]) -> Iterator[Fault]:
         """Some harms count even if a later line undoes them."""

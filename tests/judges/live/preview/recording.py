@@ -57,7 +57,12 @@ class Outcome:
     tool: str
     options: list[str]
     mistake: str | None
+    # It is empty if the tool's message was lost, as that of a tool in Scala can be.
     refusal: str | None
+
+    @property
+    def is_refused(self) -> bool:
+        return self.refusal is not None
 
 
 def read_outcomes(folder: Path) -> list[Outcome]:
