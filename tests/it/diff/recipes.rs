@@ -3,7 +3,7 @@
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::{
     LogBuilder, T, U, acl, broker, cluster, config, feature, partition, partition_change,
-    producer_ids, topic, write,
+    producer_ids, scram, topic, write,
 };
 use crate::support::{copy_dir, project, samples};
 use kraftlens::internal::base::ids::Timestamp;
@@ -76,24 +76,33 @@ fn nightly_audit_ignores_half_written_batch() {
     }
 }
 
-#[test]
-fn pull_request_needs_fresh_copy_and_harmless_script() {
-    let temp = tempfile::tempdir().unwrap();
-    let node = temp.path().join("kafka/__cluster_metadata-0");
-    let script = temp.path().join("change.sh");
-    let rate = |retention: &str| {
-        let command = "kafka-configs.sh --alter --topic t --add-config retention.ms=";
-        std::fs::write(&script, format!("{command}{retention}")).unwrap();
-        run("Rate a pull", 0, temp.path())
-    };
-    let records = [
+/// Its credential is masked in a bundle.
+fn small_cluster() -> Vec<RecordBuilder> {
+    vec![
         feature("metadata.version", 25),
         broker(1, 3, 25, "a", &[]),
         topic("t", T),
         partition(T, 0, &[1]),
         config(2, "t", "cleanup.policy", Some("delete")),
         config(2, "t", "retention.ms", Some("86400000")),
-    ];
+        scram("alice", 1, 1, 8192),
+    ]
+}
+
+fn write_script(directory: &Path, retention: &str) {
+    let text = format!("kafka-configs.sh --alter --topic t --add-config retention.ms={retention}");
+    std::fs::write(directory.join("change.sh"), text).unwrap();
+}
+
+#[test]
+fn pull_request_needs_fresh_copy_and_harmless_script() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = temp.path().join("kafka/__cluster_metadata-0");
+    let records = small_cluster();
+    let rate = |retention: &str| {
+        write_script(temp.path(), retention);
+        run("Rate a pull", 0, temp.path())
+    };
 
     write(&node, &records);
     let (status, text) = rate("172800000");
@@ -110,14 +119,20 @@ fn pull_request_needs_fresh_copy_and_harmless_script() {
 #[test]
 fn deployment_is_held_to_its_script() {
     let temp = tempfile::tempdir().unwrap();
-    for name in ["before", "after"] {
-        let state = samples().join(format!("{name}.checkpoint"));
+    let mut records = small_cluster();
+    for (name, retention) in [("before", "86400000"), ("after", "172800000")] {
+        let node = temp.path().join(name);
+        records.push(config(2, "t", "retention.ms", Some(retention)));
+        write(&node.join("__cluster_metadata-0"), &records);
         let out = temp.path().join(format!("{name}.tar.gz"));
-        assert_eq!(kraftlens(["bundle", arg(&state), "--out", arg(&out)]).status, 0);
+        assert_eq!(kraftlens(["bundle", arg(&node), "--out", arg(&out)]).status, 0);
     }
-    std::fs::copy(samples().join("change.sh"), temp.path().join("change.sh")).unwrap();
-    let (status, text) = run("Rate a pull", 1, temp.path());
-    assert_eq!(status, 0, "{text}");
+
+    for (retention, expected) in [("172800000", 0), ("1000", 1)] {
+        write_script(temp.path(), retention);
+        let (status, text) = run("Rate a pull", 1, temp.path());
+        assert_eq!(status, expected, "{text}");
+    }
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn is_hand_written(path: &Path) -> bool {
 #[test]
 fn sample_sizes_are_unchanged() {
     let bytes: u64 = written_by_kafka()
-        .filter(|path| !path.ends_with("README.md"))
+        .filter(|path| !path.ends_with("README.md") && !path.ends_with("change.sh"))
         .filter(|path| !is_hand_written(path))
         .map(|path| path.metadata().unwrap().len())
         .sum();
