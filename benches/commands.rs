@@ -419,8 +419,8 @@ fn measure_preview(directory: &Path) -> ExitCode {
     // A preview that refuses its commands would be fast too.
     let count_changes = |command: &[&str]| {
         let mut program = with_path(Command::new(KRAFTLENS), &before, command);
-        let output = program.args(["--count-by", "kind,action", "-o", "csv"]).output().unwrap();
-        String::from_utf8(output.stdout).unwrap()
+        let output = program.args(["-o", "jsonl"]).output().unwrap();
+        String::from_utf8(output.stdout).unwrap().lines().count()
     };
     assert_eq!(count_changes(&preview), count_changes(&real));
 
