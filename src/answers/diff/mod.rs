@@ -267,14 +267,16 @@ impl DiffAnswer {
     pub(crate) fn describe_unrated(&self) -> Vec<String> {
         let unrated = &self.totals.unseen.unrated;
         let mut lines = Vec::new();
-        if unrated.count > 0 && !self.has_note_on_configs() {
+        if unrated.count > 0 && !self.has_reason(CaveatCode::UnknownConfigs) {
             let changes = counted(Thousands(unrated.count), "change", "changes");
             let configs = unrated.configs.of_level();
             let keys = join_all(configs.to_merged().keys());
-            let cure = describe_cure(&configs);
-            lines.push(format!(
-                "Unrated: {changes} whose risk depends on the nodes' {keys}. {cure}."
-            ));
+            let mut line = format!("Unrated: {changes} whose risk depends on the nodes' {keys}.");
+            // The note on a conditional failure has the cure, but only the keys that it rests on.
+            if !self.is_conditional {
+                line += &format!(" {}.", describe_cure(&configs));
+            }
+            lines.push(line);
         }
         lines.extend(self.describe_uncounted());
         lines

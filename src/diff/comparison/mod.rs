@@ -768,8 +768,8 @@ impl<'a> Comparison<'a> {
     }
 
     /// The changes in a few rows, the worst first, with similar changes grouped. No change that
-    /// is or may be a high risk is left out. Returns `None` if `should_continue`, which is asked after every
-    /// change, returns false.
+    /// is or may be a high risk is left out. Returns `None` if `should_continue`, which is asked
+    /// after every change, returns false.
     pub fn summary(
         &self,
         reveal: bool,

@@ -3,22 +3,22 @@
 //! A change that is or may be a high risk shares a row only with its siblings, whose names differ
 //! in the last part alone. That row names each of them.
 
+use super::MAX_LISTED;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, join_all, join_and};
-use crate::diff::{AssessedDifference, Difference, RiskCode};
+use crate::diff::{AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
+use itertools::Itertools as _;
 
 const SEPARATORS: [char; 3] = ['.', '-', '_'];
-/// More numbers than this become a count and a range, even for a high risk.
-const MAX_LISTED_NUMBERS: usize = 20;
+/// Stands for the number that a user shares with its resources.
+const USER_NUMBER: &str = "<n>";
 
 /// What the changes in one row have in common.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Fold {
-    /// For the ACLs of numbered users: the message up to the number.
-    lead: String,
-    /// The rest of the message, or its part before the name.
+    /// The message, or its part before the name.
     head: String,
     /// The part after the name, if the message has it.
     tail: Option<String>,
@@ -33,8 +33,8 @@ pub(super) struct Fold {
 #[derive(Debug)]
 pub(super) struct Name {
     text: String,
-    /// What follows [`Fold::lead`].
-    user_number: String,
+    /// What [`USER_NUMBER`] stands for, if the fold has it.
+    user_number: Option<String>,
 }
 
 impl Fold {
@@ -55,68 +55,94 @@ impl Fold {
             fold.tail = Some(tail.to_owned());
         }
 
-        let mut user_number = String::new();
+        let mut name = Name { text, user_number: None };
         if is_dangerous {
-            fold.stem = stem_of(&text)?.to_owned();
+            fold.stem = stem_of(&name.text)?.to_owned();
         } else if kind == Kind::Acl
-            && let Some(number) = fold.take_user_number(&change.difference)
+            && let Some(user) = change.difference.user()
+            && let Some(numbered) = fold.take_user_number(user, &name.text)
         {
-            // Runs of a job each have a user and resources of their own, but in one namespace.
-            fold.stem = text.split_inclusive(SEPARATORS).next()?.to_owned();
-            user_number = number;
+            name = numbered;
         }
-        Some((fold, Name { text, user_number }))
+        Some((fold, name))
     }
 
-    /// Takes the number of a user such as `ci-run-7` out of the message.
-    fn take_user_number(&mut self, difference: &Difference) -> Option<String> {
-        let user = difference.user()?;
-        let stem = user.trim_end_matches(|c: char| c.is_ascii_digit());
-        if stem == user || !has_word(stem) {
+    /// Runs of a job each have a user and resources with their number, in one namespace. Grants to
+    /// other users never share a row, which could not show who has got what.
+    fn take_user_number(&mut self, user: &str, resource: &str) -> Option<Name> {
+        let user_stem = user.trim_end_matches(|c: char| c.is_ascii_digit());
+        let number = &user[user_stem.len()..];
+        if number.is_empty() || !has_word(user_stem) {
             return None;
         }
-        let (before, after) = self.head.split_once(&format!(":{user} "))?;
-        self.lead = format!("{before}:{stem}");
-        self.head = format!(" {after}");
-        Some(user[stem.len()..].to_owned())
+
+        let mut places = resource.rmatch_indices(number);
+        let (before, after) = places.find_map(|(index, _)| {
+            let before = &resource[..index];
+            let after = &resource[index + number.len()..];
+            let is_digit = |c: char| c.is_ascii_digit();
+            (!before.ends_with(is_digit) && !after.starts_with(is_digit)).then_some((before, after))
+        })?;
+        let text = format!("{before}{USER_NUMBER}{after}");
+
+        let (principal_type, rest) = self.head.split_once(&format!(":{user} "))?;
+        let namespace = text.split_inclusive(SEPARATORS).next()?;
+        self.head = format!("{principal_type}:{user_stem}{USER_NUMBER} {rest}");
+        self.stem = namespace.to_owned();
+        Some(Name { text, user_number: Some(number.to_owned()) })
     }
 
     /// The pattern that follows the count in the subject, if there is one, and the message.
     /// `suffix` is added to a message that has no name in it.
     pub(super) fn describe(&self, names: &[Name], suffix: &str) -> (Option<String>, String) {
-        let Self { lead, head, .. } = self;
+        let head = &self.head;
         let texts = Vec::from_iter(names.iter().map(|name| name.text.as_str()));
         let (start, end) = common_ends(&texts);
         let parts = distinct(texts.iter().map(|text| &text[start.len()..text.len() - end.len()]));
+        let mut list = self.list(&parts);
 
+        let Some(tail) = &self.tail else {
+            if start.is_empty() && end.is_empty() {
+                return (None, format!("{head}{suffix}: {list}"));
+            }
+            return (Some(format!("{start}*{end}")), format!("{head}{suffix} (* = {list})"));
+        };
+
+        let numbers = distinct(names.iter().filter_map(|name| name.user_number.as_deref()));
+        // Not every user has got each of them.
+        if numbers.len() > 1 {
+            list = list.replace(" and ", " or ");
+        }
         // In an ACL, `*` would read as one of Kafka's own wildcards.
-        if let Some(tail) = &self.tail {
-            let numbers = distinct(names.iter().map(|name| name.user_number.as_str()));
-            let [numbers, parts] = [numbers, parts].map(|all| self.list_in_braces(&all));
-            return (None, format!("{lead}{numbers}{head}{start}{parts}{end}{tail}"));
+        if parts.len() > 1 {
+            list = format!("{{{list}}}");
         }
-
-        let list = self.list(&parts);
-        if start.is_empty() && end.is_empty() {
-            return (None, format!("{head}{suffix}: {list}"));
-        }
-        (Some(format!("{start}*{end}")), format!("{head}{suffix} (* = {list})"))
+        let message = format!("{head}{start}{list}{end}{tail}");
+        let message = match numbers[..] {
+            [] => message,
+            [only] => message.replace(USER_NUMBER, only),
+            _ => format!("{message} (n = {})", self.list(&numbers)),
+        };
+        (None, message)
     }
 
+    /// The riskier the change, the more names it shows.
     fn list(&self, parts: &[&str]) -> String {
         /// Three longer examples would take several lines.
         const LONG_PART_LEN: usize = 32;
+        let is_risky = self.risks.iter().any(|risk| risk.level() <= RiskLevel::Medium);
+        let first_of = |count: usize| {
+            let more = Thousands((parts.len() - count) as u64);
+            format!("{} and {more} more", parts[..count].iter().format(", "))
+        };
         match parts {
-            _ if self.is_dangerous => list_every_part(parts),
-            [first, others @ ..] if others.len() > 1 && first.len() > LONG_PART_LEN => {
-                format!("{first} and {} more", Thousands(others.len() as u64))
+            _ if self.is_dangerous || (is_risky && parts.len() <= MAX_LISTED) => {
+                list_every_part(parts)
             }
+            _ if is_risky => first_of(MAX_LISTED),
+            [first, _, _, ..] if first.len() > LONG_PART_LEN => first_of(1),
             _ => join_and(parts),
         }
-    }
-
-    fn list_in_braces(&self, parts: &[&str]) -> String {
-        if let [only] = parts { (*only).to_owned() } else { format!("{{{}}}", self.list(parts)) }
     }
 }
 
@@ -134,25 +160,28 @@ pub(in crate::diff) fn has_foldable_name(difference: &Difference) -> bool {
 }
 
 /// The name, after the words that precede it if it is in the message. A default or a wildcard has
-/// none, since it reaches further than the names beside it.
+/// none, since it reaches further than the names beside it. Nor does a name count that would read
+/// as a pattern, or as several names of a list.
 fn find_name(kind: Kind, difference: &Difference) -> Option<(Option<String>, String)> {
     let text_of = |field| {
         let [old, new] = difference.old_and_new(field);
         Some(new.or(old)?.to_line())
     };
-    match &difference.id {
-        _ if kind == Kind::Topic => Some((None, difference.topic_name.clone()?)),
+    let (label, name) = match &difference.id {
+        _ if kind == Kind::Topic => (None, difference.topic_name.clone()?),
         Id::Config(topic, _) if topic.kind == ConfigResourceType::TOPIC.0 => {
-            Some((None, topic.name.to_string()))
+            (None, topic.name.to_string())
         }
-        Id::Scram(_, user) => Some((None, user.to_string())),
-        Id::Quota(..) => Some((Some("user=".to_owned()), difference.user()?.to_owned())),
+        Id::Scram(_, user) => (None, user.to_string()),
+        Id::Quota(..) => (Some("user=".to_owned()), difference.user()?.to_owned()),
         Id::Acl(_) => {
             let label = format!(" on {} ", text_of("resourceType")?.to_lowercase());
-            Some((Some(label), text_of("resourceName").filter(|name| name != "*")?))
+            (Some(label), text_of("resourceName")?)
         }
-        _ => None,
-    }
+        _ => return None,
+    };
+    let is_ambiguous = name.contains(|c: char| c.is_whitespace() || "*,{}<>".contains(c));
+    (!is_ambiguous).then_some((label, name))
 }
 
 /// A name up to its last part: `ci.run-7.` of `ci.run-7.audit-trail`, and `test-` of `test-7`.
@@ -184,15 +213,20 @@ fn common_ends<'n>(names: &[&'n str]) -> (&'n str, &'n str) {
     (start, end.unwrap_or_default())
 }
 
-/// `parts` are sorted, with the numbers last.
+/// `a, 1 to 30 and 42`. A range has no gaps. `parts` are sorted, with the numbers last.
 fn list_every_part(parts: &[&str]) -> String {
-    let (words, numbers) = parts.split_at(parts.partition_point(|it| it.parse::<u64>().is_err()));
-    match numbers {
-        [lowest, .., highest] if numbers.len() > MAX_LISTED_NUMBERS => {
-            let count = Thousands(numbers.len() as u64);
-            let range = format!("{count} numbers from {lowest} to {highest}");
-            join_all(words.iter().copied().chain([range.as_str()]))
+    let mut items = Vec::new();
+    for run in parts.chunk_by(|part, next| is_successor(part, next)) {
+        match run {
+            [first, _, _, _, _, .., last] => items.push(format!("{first} to {last}")),
+            _ => items.extend(run.iter().map(ToString::to_string)),
         }
-        _ => join_all(parts),
     }
+    join_all(items)
+}
+
+/// Whether `next` is the number after `part`, with the same padding.
+fn is_successor(part: &str, next: &str) -> bool {
+    let successor = part.parse::<u64>().ok().and_then(|number| number.checked_add(1));
+    successor.is_some_and(|number| format!("{number:0width$}", width = part.len()) == next)
 }

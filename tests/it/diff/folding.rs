@@ -124,16 +124,35 @@ fn high_risks_fold_only_if_their_names_differ_in_the_last_part() {
 }
 
 #[test]
-fn a_folded_high_risk_names_every_word_among_many_numbers() {
-    let mut names = Vec::from_iter((1..=30).map(|number| format!("load-{number}")));
-    names.push("load-balances".to_owned());
-    assert_eq!(
-        rows(&diff(&create(&names), &delete(&names), "")),
-        [
-            "high - 31 topics load-* deleted, with 1 partition each (* = balances and 30 numbers from \
-          1 to 30)"
-        ]
-    );
+fn a_range_of_high_risks_has_only_objects_that_changed() {
+    let numbers = (1..=12).chain(14..=30).chain([4711]);
+    let mut names = Vec::from_iter(numbers.map(|number| format!("load-{number}")));
+    names.extend(["load-balances", "load-031"].map(str::to_owned));
+    let found = rows(&diff(&create(&names), &delete(&names), ""));
+    let [row] = &found[..] else { panic!("{found:?}") };
+    assert!(row.starts_with("high - 32 topics load-* "), "{row}");
+    assert!(row.ends_with("(* = balances, 1 to 12, 14 to 30, 031 and 4711)"), "{row}");
+}
+
+#[test]
+fn a_folded_medium_risk_names_up_to_twenty() {
+    let granted = |count: usize| {
+        let mut names = Vec::from_iter((1..count).map(|number| format!("a{number:02}")));
+        names.push("payments".to_owned());
+        let grants = Vec::from_iter(names.iter().map(|name| allow("eve", (name, 3), 4)));
+        rows(&diff(&[allow("bob", ("*", 3), 8)], &grants, "")).concat()
+    };
+    assert!(granted(20).ends_with("a18, a19 and payments}"), "{}", granted(20));
+    assert!(granted(22).ends_with("a19, a20 and 2 more}"), "{}", granted(22));
+}
+
+#[test]
+fn a_name_that_reads_as_a_list_or_a_pattern_keeps_its_row() {
+    let names = ["g.a", "g.b", "g.c, d", "g.e and f", "g.{x}", "g.*.y"];
+    let grants = names.map(|name| allow("eve", (name, 3), 3).set("ResourceType", 3i8));
+    let found = rows(&diff(&[], &grants, ""));
+    assert_eq!(found.len(), 5, "{found:?}");
+    assert!(found[4].contains("on group g.{a and b}"), "{found:?}");
 }
 
 #[test]
@@ -167,17 +186,22 @@ fn harmless_changes_fold_whatever_their_names() {
 }
 
 #[test]
-fn grants_to_several_users_fold_only_for_numbered_ones_in_one_namespace() {
+fn grants_to_several_users_fold_only_if_each_resource_has_its_users_number() {
     let granted = |grants: [(&str, &str); 2]| {
         let grants = grants.map(|(user, topic)| allow(user, (topic, 3), 4));
         rows(&diff(&[allow("bob", ("*", 3), 8)], &grants, ""))
     };
     assert_eq!(
-        granted([("ci-7", "ci.a"), ("ci-8", "ci.b")]),
-        ["medium + 2 ACLs User:ci-{7 and 8} is allowed WRITE on topic ci.{a and b}"]
+        granted([("ci-7", "ci.b.7"), ("ci-8", "ci.a.8")]),
+        ["medium + 2 ACLs User:ci-<n> is allowed WRITE on topic ci.{a or b}.<n> (n = 7 and 8)"]
     );
-    assert_eq!(granted([("ci-7", "ci.a"), ("ci-8", "prod.b")]).len(), 2);
-    assert_eq!(granted([("ci-7", "ci.a"), ("eve", "ci.b")]).len(), 2);
+    assert_eq!(
+        granted([("ci-7", "ci.7.a"), ("ci-7", "ci.7.b")]),
+        ["medium + 2 ACLs User:ci-7 is allowed WRITE on topic ci.7.{a and b}"]
+    );
+    for other in [("ci-8", "ci.7"), ("ci-8", "ci.88"), ("ci-8", "prod.8"), ("eve", "ci.8")] {
+        assert_eq!(granted([("ci-7", "ci.7"), other]).len(), 2, "{other:?}");
+    }
 }
 
 #[test]
@@ -211,6 +235,17 @@ fn one_undecided_change_takes_four_lines_and_asks_for_the_files_once() {
     let text = ungated.out + &ungated.err;
     assert!(text.starts_with("Found 1 change. Risk: 1 unrated.\n"), "{text}");
     assert!(text.lines().count() <= 4, "{text}");
+    assert_eq!(text.matches("--server-properties").count(), 1, "{text}");
+}
+
+#[test]
+fn a_conditional_failure_still_names_what_its_unrated_changes_depend_on() {
+    let base = [create(&["t"]), vec![scram("app", 2, 1, 4096)]].concat();
+    let changes = [retain(&["t"], HOUR), vec![remove_scram("app", 2)]].concat();
+    let ran = diff(&base, &changes, GATE);
+    let text = ran.out + &ran.err;
+    assert!(text.contains("assume that the nodes have Kafka's default for"), "{text}");
+    assert!(text.contains("Unrated: 1 change whose risk depends on the nodes' sasl."), "{text}");
     assert_eq!(text.matches("--server-properties").count(), 1, "{text}");
 }
 

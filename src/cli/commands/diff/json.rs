@@ -1,8 +1,7 @@
 //! The JSON of `diff` (a head, a stream of changes, and the totals) and its CSV.
 
 use super::DiffInputs;
-use crate::answers::diff::DiffAnswer;
-use crate::answers::diff::Preview;
+use crate::answers::diff::{DiffAnswer, Preview};
 use crate::diff::{self, Risk};
 use crate::evidence::CopyIdentity;
 use crate::history::EventSubject;
