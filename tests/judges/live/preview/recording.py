@@ -2,7 +2,6 @@
 
 import itertools
 import json
-import random
 import re
 import shlex
 import shutil
@@ -105,7 +104,8 @@ class Recorder(Cluster):
         self.release = release
         self.options = self.list_options()
         pairs = [(tool, it) for tool, names in self.options.items() for it in names]
-        self.option_cycle = itertools.cycle(random.Random(seed).sample(pairs, len(pairs)))
+        # A seed takes about one option, so each cluster continues where the last has stopped.
+        self.option_cycle = itertools.islice(itertools.cycle(pairs), seed, None)
         barrier = self.call(["kafka-topics", "--describe", "--topic", "barrier"])
         self.author.barrier_id = barrier.output.split("TopicId: ")[1].split()[0]
 
