@@ -157,8 +157,10 @@ class Recorder(Cluster):
     def invent(self, theme: Theme) -> list[Command]:
         author = self.author
         if theme is Theme.CONTROLLER:
-            choices = [author.configure_topic, author.configure_broker, author.quota]
-            choices += [author.grant, author.revoke] if author.has_4_tools else []
+            choices = [author.configure_topic, author.quota]
+            # The older kafka-configs waits in vain for a broker, and kafka-acls lacks the option.
+            if author.has_4_tools:
+                choices += [author.configure_broker, author.grant, author.revoke]
             return [author.dice.choice(choices)() for _ in range(3)]
 
         commands = [author.change() for _ in range(author.dice.randint(1, 2))]
