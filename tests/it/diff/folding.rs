@@ -240,12 +240,13 @@ fn one_undecided_change_takes_four_lines_and_asks_for_the_files_once() {
 
 #[test]
 fn a_conditional_failure_still_names_what_its_unrated_changes_depend_on() {
-    let base = [create(&["t"]), vec![scram("app", 2, 1, 4096)]].concat();
-    let changes = [retain(&["t"], HOUR), vec![remove_scram("app", 2)]].concat();
+    let grants = vec![allow("bob", ("t", 3), 3), allow("app", ("ci.", 4), 2)];
+    let base = [create(&["t"]), grants].concat();
+    let changes = [retain(&["t"], HOUR), vec![remove_acl(id_of("app ci. 2"))]].concat();
     let ran = diff(&base, &changes, GATE);
     let text = ran.out + &ran.err;
     assert!(text.contains("assume that the nodes have Kafka's default for"), "{text}");
-    assert!(text.contains("Unrated: 1 change whose risk depends on the nodes' sasl."), "{text}");
+    assert!(text.contains("Unrated: 1 change whose risk depends on the nodes' allow."), "{text}");
     assert_eq!(text.matches("--server-properties").count(), 1, "{text}");
 }
 
