@@ -6,6 +6,7 @@ use super::owned::{Fields, OwnedValue};
 use super::value::MAX_STRING_BYTES;
 use crate::base::bytes::put_uvarint;
 use crate::record::schema::{DefaultValue, Field, RecordSchema, Schemas, Struct, Type};
+use std::fmt::Display;
 
 /// Why a record cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
@@ -145,15 +146,15 @@ pub fn put_frame(out: &mut Vec<u8>, api_key: i16, version: i16) {
 /// When the schema does not know the version or a field, or a value does not fit its field.
 pub fn encode_body(schema: &RecordSchema, version: i16, fields: &Fields) -> EncodeResult<Vec<u8>> {
     if !schema.versions.contains(version) {
-        return Err(error(schema.name(), EncodeErrorKind::UnknownVersion(version)));
+        return Err(error(&schema.name(), EncodeErrorKind::UnknownVersion(version)));
     }
     let mut out = Vec::new();
-    put_struct(&mut out, &schema.layout, version, fields, schema.name())?;
+    put_struct(&mut out, &schema.layout, version, fields, &schema.name())?;
     Ok(out)
 }
 
-fn error(path: &str, kind: EncodeErrorKind) -> EncodeError {
-    EncodeError { path: path.to_owned(), kind }
+fn error(path: &dyn Display, kind: EncodeErrorKind) -> EncodeError {
+    EncodeError { path: path.to_string(), kind }
 }
 
 fn put_struct(
@@ -161,14 +162,15 @@ fn put_struct(
     layout: &Struct,
     version: i16,
     fields: &Fields,
-    path: &str,
+    path: &dyn Display,
 ) -> EncodeResult<()> {
     if let Some((name, _)) = fields.iter().find(|(name, _)| layout.field(name).is_none()) {
         return Err(error(&format!("{path}.{name}"), EncodeErrorKind::UnknownField));
     }
     let mut tags = fields.raw_tags.clone();
     for field in &layout.fields {
-        let path = format!("{path}.{}", field.name);
+        // Only an error needs its text.
+        let path = format_args!("{path}.{}", field.name);
         let value = fields.get(&field.name);
         let default = default_value(field);
         let is_default = value.is_none_or(|value| *value == default);
@@ -214,7 +216,7 @@ fn put_field(
     field: &Field,
     version: i16,
     value: &OwnedValue,
-    path: &str,
+    path: &dyn Display,
 ) -> EncodeResult<()> {
     if *value == OwnedValue::Null {
         if !field.nullable_versions.contains(version) {
@@ -236,7 +238,7 @@ fn put_value(
     kind: &Type,
     version: i16,
     value: &OwnedValue,
-    path: &str,
+    path: &dyn Display,
 ) -> EncodeResult<()> {
     match (kind, value) {
         (Type::Bool, OwnedValue::Bool(value)) => out.push(u8::from(*value)),
@@ -270,7 +272,7 @@ fn put_value(
     Ok(())
 }
 
-fn narrow<T: TryFrom<i64>>(n: i64, path: &str) -> EncodeResult<T> {
+fn narrow<T: TryFrom<i64>>(n: i64, path: &dyn Display) -> EncodeResult<T> {
     T::try_from(n).map_err(|_| error(path, EncodeErrorKind::OutOfRange))
 }
 
@@ -278,7 +280,7 @@ fn put_length(
     out: &mut Vec<u8>,
     length: usize,
     added_to_length: u32,
-    path: &str,
+    path: &dyn Display,
 ) -> EncodeResult<()> {
     let length = i32::try_from(length).ok().and_then(|n| n.checked_add(added_to_length as i32));
     put_uvarint(out, length.ok_or_else(|| error(path, EncodeErrorKind::TooLong))? as u32);
@@ -382,7 +384,7 @@ mod tests {
                 NotInVersion(0),
             ),
         ] {
-            let wanted = EncodeError { path: path.to_owned(), kind };
+            let wanted = EncodeError { path: path.to_string(), kind };
             assert_eq!(record.to_bytes(), Err(wanted), "{}", record.name);
         }
     }
