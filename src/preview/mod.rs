@@ -64,7 +64,11 @@ fn read_reassignment(bytes: &[u8]) -> Result<Vec<Command>, PreviewError> {
     let assignments = ExpectedChanges::parse(bytes)?.into_assignments()?;
     let commands = assignments.into_iter().map(|assignment| Command {
         line: assignment.line,
-        request: Ok(Request::Reassign(assignment)),
+        request: if assignment.is_repeated {
+            Err("this partition is listed twice".to_owned())
+        } else {
+            Ok(Request::Reassign(assignment))
+        },
     });
     Ok(commands.collect())
 }
@@ -76,6 +80,8 @@ pub struct Rehearsal {
     pub state: State,
     /// In the order of the file.
     pub refusals: Vec<Refusal>,
+    /// The lines whose `--remove` matches no ACL. The tool reports no error for those.
+    pub(crate) unmatched_removals: Vec<usize>,
     /// Whether a reassignment names a log directory. The metadata has no paths.
     pub(crate) names_log_dirs: bool,
     /// The last line that sets or deletes each object.

@@ -166,7 +166,7 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
                 .with_caveats(self.find_possibly_dropped_retention());
         }
         verdict = verdict.with_caveats(self.files_in_use.clone());
-        verdict = verdict.with_caveats(preview.and_then(|preview| preview.left_out.clone()));
+        verdict = verdict.with_caveats(preview.into_iter().flat_map(|it| it.remarks.clone()));
 
         // Even a change that was found may only be the effect of a lost record.
         if self.is_damaged() {

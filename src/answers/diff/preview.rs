@@ -21,16 +21,18 @@ pub(crate) struct Preview {
     #[serde(skip)]
     time: Timestamp,
     #[serde(skip)]
-    pub(super) left_out: Option<Caveat>,
+    pub(super) remarks: Vec<Caveat>,
 }
 
 impl Preview {
     pub(crate) fn new(file: String, rehearsal: &Rehearsal) -> Self {
+        let remarks =
+            [describe_unmatched(&rehearsal.unmatched_removals), describe_left_out(rehearsal)];
         Self {
             file,
             refusals: rehearsal.refusals.clone(),
             time: rehearsal.state.image().provenance().time,
-            left_out: describe_left_out(rehearsal),
+            remarks: remarks.into_iter().flatten().collect(),
         }
     }
 
@@ -89,6 +91,16 @@ impl Preview {
             (omitted > 0).then(|| format!("and {} more; -o json lists them", Thousands(omitted)));
         listed.map(|it| format!("line {}: {}", it.line, it.reason)).chain(rest)
     }
+}
+
+/// Whoever wrote such a line believes that it revokes something.
+fn describe_unmatched(lines: &[usize]) -> Option<Caveat> {
+    let summary = match lines {
+        [] => return None,
+        [line] => format!("--remove matches no ACL on line {line}"),
+        _ => format!("--remove matches no ACL on lines {}", join_and(lines)),
+    };
+    Some(Caveat::remark(CaveatCode::UnknownName, summary))
 }
 
 fn describe_left_out(rehearsal: &Rehearsal) -> Option<Caveat> {

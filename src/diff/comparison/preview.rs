@@ -13,8 +13,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A broker deletes these messages within minutes, so no later line brings them back. A deleted
 /// topic needs no entry: a new one with its name has another ID.
-const LOSSES: [RiskCode; 3] =
-    [RiskCode::RetentionCut, RiskCode::RetentionShortened, RiskCode::CleanupPolicyAdded];
+const LOSSES: [RiskCode; 4] = [
+    RiskCode::RetentionCut,
+    RiskCode::RetentionShortened,
+    RiskCode::CleanupPolicyAdded,
+    RiskCode::RemoteStorageDisabled,
+];
 
 /// A command that changes what topics keep. Its resource is a topic or a broker.
 #[derive(Debug)]

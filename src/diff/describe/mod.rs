@@ -57,7 +57,7 @@ impl<'a> Describer<'a> {
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
         let mut message = self.describe_change(change);
         if let Some(line) = change.undone_line {
-            message += &format!(" for a while, from line {line}");
+            message = format!("temporarily, from line {line}: {message}");
         }
         let has_own_clauses = change.difference.kind() == Kind::Partition
             && change.difference.action == Action::Changed;

@@ -91,6 +91,7 @@ impl Cluster<'_> {
     }
 
     pub(super) fn remove_acls(&mut self, acls: &Acls) -> Result<(), Stop> {
+        let mut has_match = false;
         for resource in &acls.resources {
             for (pattern, name) in matching_patterns(resource) {
                 let by_name = self.acl_index().by_name(resource.kind, pattern);
@@ -103,11 +104,15 @@ impl Cluster<'_> {
                     self.count_objects(acls.entry_count_on(resource))?;
                     self.take_acls(acls, resource, pattern, name)
                 };
+                has_match |= !ids.is_empty();
                 for id in ids {
                     let removal = record("RemoveAccessControlEntryRecord", 0).set("Id", id);
                     self.write(Id::Acl(id), &removal)?;
                 }
             }
+        }
+        if !has_match {
+            self.unmatched_removals.push(self.line);
         }
         Ok(())
     }

@@ -97,7 +97,7 @@ impl Cluster<'_> {
                 refuse(format!("broker {id} is not registered"))
             }
             ConfigRoute::NeedsElrDisabled => refuse(format!(
-                "with eligible leader replicas, the brokers need one {MIN_ISR_KEY} for all"
+                "with eligible leader replicas, all brokers need one cluster-wide {MIN_ISR_KEY}"
             )),
             _ => Ok(()),
         }
@@ -166,7 +166,7 @@ fn describe_unknown_key(kind: ConfigResourceType, key: &str) -> String {
 
     let noun = kind.display_name().to_lowercase().replace('_', " ");
     match similar.min() {
-        Some((_, nearest)) => format!("a key is not a {noun} config; the nearest is {nearest}"),
-        None => format!("a key is not a {noun} config"),
+        Some((_, nearest)) => format!("unknown {noun} config; did you mean {nearest}?"),
+        None => format!("unknown {noun} config"),
     }
 }

@@ -68,6 +68,7 @@ struct Cluster<'a> {
 
     stand_ins: StandIns,
     refusals: Vec<Refusal>,
+    unmatched_removals: Vec<usize>,
     names_log_dirs: bool,
     lines: HashMap<Id, usize>,
     retention_steps: Vec<ScriptStep>,
@@ -95,6 +96,7 @@ impl<'a> Cluster<'a> {
             object_count: 0,
             stand_ins: StandIns::default(),
             refusals: Vec::new(),
+            unmatched_removals: Vec::new(),
             names_log_dirs: false,
             lines: HashMap::new(),
             retention_steps: Vec::new(),
@@ -147,7 +149,7 @@ impl<'a> Cluster<'a> {
         if self.object_count <= MAX_OBJECTS {
             return Ok(());
         }
-        Err(PreviewError::new("the commands are about more than 1,000,000 partitions and ACLs")
+        Err(PreviewError::new("the commands affect more than 1,000,000 partitions and ACLs")
             .with_help("split the file"))
     }
 
@@ -164,6 +166,7 @@ impl<'a> Cluster<'a> {
         Ok(Rehearsal {
             state: self.state.with_stand_ins(self.stand_ins),
             refusals: self.refusals,
+            unmatched_removals: self.unmatched_removals,
             names_log_dirs: self.names_log_dirs,
             lines: self.lines,
             retention_steps: self.retention_steps,

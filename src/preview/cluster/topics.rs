@@ -289,7 +289,9 @@ impl Cluster<'_> {
             if self.stand_ins.partition_counts.contains(&id) {
                 count.insert_str(0, "at least ");
             }
-            return refuse(format!("topic {name} already has {count}, and can only get more"));
+            return refuse(format!(
+                "topic {name} already has {count}; the new number must be higher"
+            ));
         }
 
         let first = existing.first();

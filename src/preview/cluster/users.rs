@@ -127,7 +127,7 @@ impl Cluster<'_> {
         for key in &change.delete {
             let key = find_quota_key(&entity, key)?;
             if !self.image().quotas().get(&entity).is_some_and(|it| it.contains_key(key)) {
-                return refuse(format!("it deletes {key}, which is not set there"));
+                return refuse(format!("{key} cannot be deleted: it is not set"));
             }
             edits.push((key, None));
         }
@@ -169,7 +169,7 @@ fn find_quota_key(entity: &QuotaEntity, typed: &str) -> Result<&'static str, Sto
     let keys = QUOTA_KEYS.into_iter().filter(|key| (*key == IP_QUOTA_KEY) == is_of_ip);
     match keys.clone().find(|key| *key == typed) {
         Some(key) => Ok(key),
-        None => refuse(format!("a key is not one of its quotas: {}", keys.format(", "))),
+        None => refuse(format!("unknown quota; the valid keys are {}", keys.format(", "))),
     }
 }
 

@@ -3,7 +3,7 @@
 use super::options::{BOOTSTRAP_CONTROLLER, BOOTSTRAP_SERVER, COMMAND_CONFIG, Options};
 use super::words::{VARIABLE_MARK, name_len};
 use crate::preview::PreviewError;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 /// Each assignment could double a value.
 const MAX_VALUE_BYTES: usize = 8 << 10;
@@ -16,6 +16,7 @@ pub(super) struct Connection {
     unused: HashMap<String, usize>,
     /// With the first line that has it.
     address: Option<(String, usize)>,
+    lines_without_address: HashSet<usize>,
 }
 
 impl Connection {
@@ -62,14 +63,28 @@ impl Connection {
         }
 
         let address = options.one(BOOTSTRAP_SERVER)?.or(options.one(BOOTSTRAP_CONTROLLER)?);
-        let Some(address) = address else { return Ok(()) };
+        let Some(address) = address else {
+            self.lines_without_address.insert(line);
+            return Ok(());
+        };
         let address = self.expand(address)?;
         let (first, first_line) = self.address.get_or_insert_with(|| (address.clone(), line));
         if *first == address {
             return Ok(());
         }
-        Err(PreviewError::new(format!("its bootstrap address is not that of line {first_line}"))
-            .with_help("use one address throughout, and one file for each cluster"))
+        Err(PreviewError::new(format!(
+            "its bootstrap address differs from that on line {first_line}"
+        ))
+        .with_help("use one address throughout, and one file for each cluster"))
+    }
+
+    pub(super) fn has_address(&self) -> bool {
+        self.address.is_some()
+    }
+
+    /// A ticket may leave the address out everywhere, but a script that has it needs it throughout.
+    pub(super) fn is_forgotten_on(&self, line: usize) -> bool {
+        self.has_address() && self.lines_without_address.contains(&line)
     }
 
     /// Fails for a variable that no command uses. It may be meant for the shell or for Java.

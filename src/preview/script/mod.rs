@@ -12,8 +12,8 @@ mod words;
 use super::request::{Command, Request};
 use super::{MAX_SCRIPT_BYTES, PreviewError, Stop};
 use connection::Connection;
-use options::{Grammar, Options};
-use words::{Line, Lines};
+use options::{BOOTSTRAP_SERVER, Grammar, Options};
+use words::Lines;
 
 pub(super) const WHAT_IS_READ: &str = "pass commands of kafka-topics, kafka-configs and kafka-acls \
     that create, alter or delete, or the JSON file of a reassignment";
@@ -42,12 +42,19 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<Command>, PreviewError> {
     }
 
     // Only comments may be in another encoding. Some tools of Windows end a file with Ctrl-Z.
-    let text = String::from_utf8_lossy(bytes).replace("\r\n", "\n");
+    let text = String::from_utf8_lossy(bytes);
     let mut lines = Lines::new(text.trim_end_matches(['\r', '\x1a']));
     let mut connection = Connection::default();
     let mut commands = Vec::new();
     while let Some(line) = lines.next_line()? {
-        let request = match read_line(&line, &mut connection) {
+        if line.words_before_crlf.as_deref().is_some_and(is_harmful_by_itself) {
+            return Err(PreviewError::new(
+                "bash would run only the start of this command, because its lines end in CRLF",
+            )
+            .with_help("save the file with Unix line ends")
+            .at(line.number));
+        }
+        let request = match read_line(&line.words, line.number, &mut connection) {
             Ok(None) => continue,
             Ok(Some(request)) => Ok(request),
             Err(Stop::Refused(reason)) => Err(reason),
@@ -56,12 +63,29 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<Command>, PreviewError> {
         commands.push(Command { line: line.number, request });
     }
 
+    for command in &mut commands {
+        if connection.is_forgotten_on(command.line) {
+            command.request = Err(format!("{BOOTSTRAP_SERVER} is missing"));
+        }
+    }
     connection.finish()?;
     Ok(commands)
 }
 
-fn read_line(line: &Line, connection: &mut Connection) -> Result<Option<Request>, Stop> {
-    let words = match line.words.as_slice() {
+/// Whether the first words of a command are enough to alter what exists. With fewer options, a
+/// command can do more: `--remove` without a principal removes the ACLs of all of them.
+fn is_harmful_by_itself(words: &[String]) -> bool {
+    let mut connection = Connection::default();
+    let Ok(Some(request)) = read_line(words, 0, &mut connection) else { return false };
+    connection.has_address() && !matches!(request, Request::CreateTopic(_))
+}
+
+fn read_line(
+    words: &[String],
+    line: usize,
+    connection: &mut Connection,
+) -> Result<Option<Request>, Stop> {
+    let words = match words {
         [prompt, rest @ ..] if prompt == "$" => rest,
         words => words,
     };
@@ -69,8 +93,8 @@ fn read_line(line: &Line, connection: &mut Connection) -> Result<Option<Request>
 
     let is_skipped = match (program.as_str(), arguments) {
         ("set", _) => only_sets_shell_options(arguments),
-        ("export", [assignment]) => connection.assign(assignment, line.number)?,
-        (assignment, []) => connection.assign(assignment, line.number)?,
+        ("export", [assignment]) => connection.assign(assignment, line)?,
+        (assignment, []) => connection.assign(assignment, line)?,
         _ => false,
     };
     if is_skipped {
@@ -80,7 +104,7 @@ fn read_line(line: &Line, connection: &mut Connection) -> Result<Option<Request>
     let tool = find_tool(program)?;
     connection.expand(program)?;
     let options = Options::parse(arguments, &tool.grammar)?;
-    connection.check(&options, line.number)?;
+    connection.check(&options, line)?;
     (tool.read)(&options)
 }
 

@@ -130,5 +130,5 @@ fn conflict(one: &str, other: &str) -> PreviewError {
 
 fn has_variable(place: &str) -> PreviewError {
     PreviewError::new(format!("{place} has a variable, which only a connection option may have"))
-        .with_help("write the value itself; if the $ is a part of it, use single quotes")
+        .with_help("write the value itself; if the $ is part of it, use single quotes")
 }

@@ -118,7 +118,7 @@ fn parse_assignment(text: &str) -> Result<Vec<Vec<i32>>, Stop> {
     }
 
     if !partitions.iter().map(Vec::len).all_equal() {
-        return refuse(format!("{ASSIGNMENT} must have as many replicas in each partition"));
+        return refuse(format!("{ASSIGNMENT} has partitions with different numbers of replicas"));
     }
     Ok(partitions)
 }

@@ -13,6 +13,8 @@ const MAX_COMMAND_BYTES: usize = 1 << 20;
 pub(super) struct Line {
     pub(super) number: usize,
     pub(super) words: Vec<String>,
+    /// The words at which bash ends it, if it is continued after a Windows line end.
+    pub(super) words_before_crlf: Option<Vec<String>>,
 }
 
 pub(super) struct Lines<'t> {
@@ -21,12 +23,13 @@ pub(super) struct Lines<'t> {
     number: usize,
     /// The current command for `shlex`: without comments, and with its variables marked.
     text: String,
+    /// The length of `text` at the first backslash before a Windows line end.
+    first_crlf: Option<usize>,
 }
 
 impl<'t> Lines<'t> {
-    /// The lines of `text` must end in `\n` alone.
     pub(super) fn new(text: &'t str) -> Self {
-        Self { rest: text, number: 1, text: String::new() }
+        Self { rest: text, number: 1, text: String::new(), first_crlf: None }
     }
 
     /// The next command, which has no words if its line is blank or a comment.
@@ -40,7 +43,9 @@ impl<'t> Lines<'t> {
         self.read_command().map_err(|error| error.at(number))?;
 
         let words = shlex::split(&self.text).ok_or_else(|| has_no_end().at(number))?;
-        Ok(Some(Line { number, words }))
+        let start = self.first_crlf.take().and_then(|len| shlex::split(&self.text[..len]));
+        let words_before_crlf = start.filter(|start| *start != words);
+        Ok(Some(Line { number, words, words_before_crlf }))
     }
 
     /// Skips the byte order mark of a joined file, and the fence of a ticket's code block.
@@ -48,13 +53,16 @@ impl<'t> Lines<'t> {
         self.rest = self.rest.trim_start_matches([' ', '\t', '\u{feff}']);
         if let Some(language) = self.rest.strip_prefix("```") {
             let rest = language.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == ' ');
-            if rest.is_empty() || rest.starts_with('\n') {
+            if is_at_line_end(rest) {
                 self.rest = rest;
             }
         }
     }
 
     fn take(&mut self) -> Result<Option<char>, PreviewError> {
+        if self.rest.starts_with("\r\n") {
+            self.rest = &self.rest[1..];
+        }
         let Some(c) = self.rest.chars().next() else { return Ok(None) };
         self.rest = &self.rest[c.len_utf8()..];
         match c {
@@ -79,7 +87,7 @@ impl<'t> Lines<'t> {
         while let Some(c) = self.take()? {
             match c {
                 '\n' => break,
-                '\\' => match self.take()?.ok_or_else(has_no_end)? {
+                '\\' => match self.read_escaped(is_between_words)? {
                     '\n' => continue,
                     escaped => self.text.extend([c, escaped]),
                 },
@@ -104,6 +112,22 @@ impl<'t> Lines<'t> {
             is_between_words = matches!(c, ' ' | '\t');
         }
         Ok(())
+    }
+
+    /// Reads the character after an unquoted backslash.
+    fn read_escaped(&mut self, is_between_words: bool) -> Result<char, PreviewError> {
+        if self.rest.starts_with("\r\n") {
+            self.first_crlf.get_or_insert(self.text.len());
+        }
+        let escaped = self.take()?.ok_or_else(has_no_end)?;
+        if is_between_words
+            && matches!(escaped, ' ' | '\t')
+            && is_at_line_end(self.rest.trim_start_matches([' ', '\t']))
+        {
+            return Err(PreviewError::new("a space after a backslash ends this command early")
+                .with_help("make the backslash the last character of its line"));
+        }
+        Ok(escaped)
     }
 
     fn skip_comment(&mut self) -> Result<(), PreviewError> {
@@ -136,8 +160,8 @@ impl<'t> Lines<'t> {
     /// Reads what follows a `$`.
     fn read_variable(&mut self, is_quoted: bool) -> Result<(), PreviewError> {
         let rest = self.rest;
-        let is_literal = rest.is_empty()
-            || rest.starts_with([' ', '\t', '\n'])
+        let is_literal = is_at_line_end(rest)
+            || rest.starts_with([' ', '\t'])
             || (is_quoted && rest.starts_with('"'));
         if is_literal {
             self.text.push('$');
@@ -170,14 +194,18 @@ pub(super) fn name_len(text: &str) -> usize {
     text.bytes().take_while(|byte| byte.is_ascii_alphanumeric() || *byte == b'_').count()
 }
 
+fn is_at_line_end(rest: &str) -> bool {
+    rest.is_empty() || rest.starts_with('\n') || rest.starts_with("\r\n")
+}
+
 fn has_no_end() -> PreviewError {
-    PreviewError::new("this command has no end")
+    PreviewError::new("this command is incomplete")
         .with_help("close its quotes, or check whether the file was cut short")
 }
 
 fn has_substitution() -> PreviewError {
     PreviewError::new("it has a substitution, whose result only a shell knows")
-        .with_help("write the value itself; if the $ or ` is a part of it, use single quotes")
+        .with_help("write the value itself; if the $ or ` is part of it, use single quotes")
 }
 
 fn has_control_character() -> PreviewError {

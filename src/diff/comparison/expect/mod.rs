@@ -43,6 +43,8 @@ struct ExpectedChange {
     fields: Vec<ExpectedField>,
     /// The brokers on which a reassignment names a log directory.
     brokers_with_paths: Vec<i32>,
+    /// Whether the file has another entry for this object.
+    is_repeated: bool,
     source: Source,
     place: Place,
 }
@@ -134,7 +136,15 @@ impl Mistake {
 
 impl ExpectedChange {
     fn new(target: Target, action: Option<Action>, source: Source, place: Place) -> Self {
-        Self { target, action, fields: Vec::new(), brokers_with_paths: Vec::new(), source, place }
+        Self {
+            target,
+            action,
+            fields: Vec::new(),
+            brokers_with_paths: Vec::new(),
+            is_repeated: false,
+            source,
+            place,
+        }
     }
 
     fn field(&self, name: &str) -> Option<&ExpectedField> {
@@ -158,6 +168,7 @@ impl ExpectedChange {
             }
         }
 
+        self.is_repeated = true;
         self.action = self.action.or(later.action);
         self.brokers_with_paths.extend(later.brokers_with_paths);
         Ok(())

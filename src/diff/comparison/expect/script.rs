@@ -20,6 +20,7 @@ pub(crate) struct Assignment {
     /// At least one, each once.
     pub(crate) replicas: Vec<i32>,
     pub(crate) names_log_dirs: bool,
+    pub(crate) is_repeated: bool,
 }
 
 impl ExpectedChanges {
@@ -41,6 +42,7 @@ impl ExpectedChanges {
                 partition,
                 replicas: ids.iter().filter_map(|id| id.as_i64()?.try_into().ok()).collect(),
                 names_log_dirs: !change.brokers_with_paths.is_empty(),
+                is_repeated: change.is_repeated,
             });
         }
         Ok(assignments)

@@ -101,6 +101,29 @@ fn every_way_to_lose_messages_for_a_while_counts() {
 }
 
 #[test]
+fn enabling_remote_storage_again_does_not_bring_its_messages_back() {
+    let cluster =
+        Cluster::with(KAFKA_4_1, &[config(2, "ledger", "remote.storage.enable", Some("true"))]);
+    let purge = script(&[
+        "ledger remote.storage.enable=false,remote.log.delete.on.disable=true",
+        "ledger remote.storage.enable=true",
+        "ledger remote.log.delete.on.disable",
+    ]);
+    assert_eq!(
+        cluster.changes(purge),
+        ["changed config:TOPIC:ledger/remote.storage.enable [remote-storage-disabled] from line 1"]
+    );
+}
+
+#[test]
+fn the_text_says_which_value_is_temporary() {
+    let steps = ["ledger retention.ms", "ledger retention.ms=MONTH"];
+    let cluster = Cluster::with(KAFKA_4_1, &[config(4, "", "log.retention.ms", Some("1000"))]);
+    let text = cluster.preview(script(&steps), &[]).out;
+    assert!(text.contains("temporarily, from line 1: retention.ms no longer set"), "{text}");
+}
+
+#[test]
 fn a_detour_that_loses_nothing_more_is_not_listed() {
     let cluster = Cluster::new();
     let create = "kafka-topics --create --topic new --replica-assignment 1:2:3\n";

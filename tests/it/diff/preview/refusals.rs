@@ -32,9 +32,9 @@ fn new_topics() {
         ("a --replication-factor 4", "a --replication-factor 3", "3 brokers are registered"),
         ("a --replica-assignment 1:4", "a --replica-assignment 1:3", "broker 4 is not"),
         ("a --replica-assignment 1:1", "a --replica-assignment 1,1", "twice"),
-        ("a --replica-assignment 1:2,3", "a --replica-assignment 1:2,3:1", "as many"),
+        ("a --replica-assignment 1:2,3", "a --replica-assignment 1:2,3:1", "different numbers"),
         ("a --config retention.ms=1d", "a --config retention.ms=1", "integer"),
-        ("a --config retention.sm=1", "a --config retention.ms=-1", "nearest is retention.ms"),
+        ("a --config retention.sm=1", "a --config retention.ms=-1", "mean retention.ms?"),
     ];
     check(&Cluster::new(), "kafka-topics --create --topic", &cases);
 }
@@ -104,7 +104,7 @@ fn quotas_and_credentials() {
         ("producer_byte_rate=1MB", "producer_byte_rate=1048576", "without a unit"),
         ("producer_byte_rate=1.5", "request_percentage=1.5", "integer"),
         ("producer_byte_rate=0", "producer_byte_rate=1", "above 0"),
-        ("connection_creation_rate=1", "controller_mutation_rate=1", "not one of its quotas"),
+        ("connection_creation_rate=1", "controller_mutation_rate=1", "unknown quota"),
         ("SCRAM-SHA-256=x", "'SCRAM-SHA-256=[password=x]'", "[password=...]"),
         (
             "'SCRAM-SHA-256=[iterations=4095,password=x]'",
@@ -175,6 +175,32 @@ fn a_reassignment_names_the_line_of_each_refused_partition() {
     let document = Cluster::new().json(json, &[]);
     let lines = items(&document["preview"]["refusals"]).iter().map(|it| it["line"].as_u64());
     assert_eq!(lines.flatten().collect_vec(), [2, 3, 5]);
+}
+
+#[test]
+fn a_reassignment_cannot_list_a_partition_twice() {
+    let entry =
+        |number| format!(r#"{{"topic":"ledger","partition":{number},"replicas":[3,2,1]}},"#);
+    let check_pair = |second| {
+        let entries = entry(0) + entry(second).trim_end_matches(',');
+        refusal(&Cluster::new(), &format!(r#"{{"partitions": [{entries}]}}"#))
+    };
+    assert_eq!(check_pair(0).as_deref(), Some("this partition is listed twice"));
+    assert_eq!(check_pair(1), None);
+}
+
+#[test]
+fn a_command_without_the_address_of_the_others_undoes_nothing() {
+    let cluster = Cluster::new();
+    let remove = "kafka-acls --remove --force --topic ledger";
+    let add = "kafka-acls --add --allow-principal User:alice --operation Read --topic ledger";
+    let address = "--bootstrap-server a:9092";
+    assert!(cluster.changes(format!("{remove}\n{add}")).is_empty());
+    assert!(cluster.changes(format!("{remove} {address}\n{add} {address}")).is_empty());
+
+    let document = cluster.json(format!("{remove} {address}\n{add}"), &[]);
+    assert_eq!(document["preview"]["refusals"][0]["line"], 2);
+    assert_eq!(document["changes"][0]["action"], "removed");
 }
 
 #[test]

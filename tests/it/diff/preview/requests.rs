@@ -127,6 +127,19 @@ fn a_removal_is_a_filter() {
 }
 
 #[test]
+fn a_removal_that_matches_nothing_is_mentioned() {
+    let cluster = Cluster::new();
+    let remove = "kafka-acls --remove --topic ledger --allow-principal User:alice";
+    let output = cluster.preview(format!("set -e\n{remove}"), &["--fail-on", "high"]);
+    assert_eq!(output.status, 0);
+    let text = output.out + &output.err;
+    assert!(text.contains("--remove matches no ACL on line 2"), "{text}");
+
+    let output = cluster.preview(format!("{remove} --operation Read"), &[]);
+    assert!(!(output.out + &output.err).contains("matches no ACL"));
+}
+
+#[test]
 fn a_reassignment_is_rated_as_it_would_end() {
     let cluster = Cluster::new();
     let json = r#"{"version": 1, "partitions": [

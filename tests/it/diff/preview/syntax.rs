@@ -100,6 +100,33 @@ fn whatever_a_shell_would_interpret_is_refused_with_its_line() {
 }
 
 #[test]
+fn a_windows_line_end_is_refused_where_bash_would_alter_something_else() {
+    let cluster = Cluster::new();
+    let remove = "kafka-acls --remove --force --topic ledger";
+    let address = "--bootstrap-server a:9092";
+    let rest = "--deny-principal User:alice";
+    let message = error(&format!("set -e\r\n{remove} {address} \\\r\n {rest}\r\n"));
+    assert!(message.starts_with("line 2: bash would run only the start"), "{message}");
+
+    for harmless in [
+        format!("{remove} {address} \\\n {rest}\r\n"),
+        format!("{remove} \\\r\n {address} {rest}\r\n"),
+        format!("{remove} {address} {rest} \\\r\n\r\n"),
+        format!("kafka-topics {address} --create --topic ledger \\\r\n --if-not-exists\r\n"),
+    ] {
+        assert!(cluster.changes(&harmless).is_empty(), "{harmless}");
+    }
+}
+
+#[test]
+fn a_space_after_a_backslash_is_named() {
+    for end in [" \n", "\t \r\n"] {
+        let message = error(&format!("kafka-topics --delete \\{end} --topic a"));
+        assert!(message.starts_with("line 1: a space after a backslash"), "{message}");
+    }
+}
+
+#[test]
 fn quoted_characters_are_plain() {
     let cluster = Cluster::new();
     for (word, name) in [
@@ -133,10 +160,10 @@ fn all_commands_must_have_the_same_address() {
         format!("B=a:9092\n{}B=b:9092\n{}", run("$B"), run("$B")),
         run("a:9092") + "kafka-topics --list --bootstrap-server b:9092",
     ] {
-        assert!(error(&script).contains("bootstrap address is not that of line"), "{script}");
+        assert!(error(&script).contains("bootstrap address differs from that on line"), "{script}");
     }
 
-    let same = format!("A=a\nB=$A:9092\n{}{}{CUT_LEDGER}", run("\"${B}\""), run("a:9092"));
+    let same = format!("A=a\nB=$A:9092\n{}{}", run("\"${B}\""), run("a:9092"));
     assert_eq!(Cluster::new().changes(same), CUT);
 }
 
@@ -196,5 +223,5 @@ fn a_short_script_cannot_stand_for_unlimited_work() {
         (0..1001).map(|n| format!(" --allow-principal User:{n} --allow-host h{n}")).join("");
     let output = Cluster::new().preview(format!("kafka-acls --add --topic a{clients}"), &[]);
     assert_eq!(output.status, 2);
-    assert!(output.err.contains("line 1: the commands are about more than"), "{}", output.err);
+    assert!(output.err.contains("line 1: the commands affect more than"), "{}", output.err);
 }
