@@ -51,6 +51,8 @@ pub(crate) struct Sources {
     pub(crate) possible_files: [Vec<Vec<ServerProperties>>; 2],
     /// The topic configs on which the nodes disagree in the second state, but not in the first.
     pub(crate) disputed_configs: Vec<Id>,
+    /// If a copy is compared with itself, the nodes whose given file has no earlier version in it.
+    pub(crate) nodes_without_earlier_file: Vec<i32>,
     /// The nodes for which either state has files that contradict each other or the metadata.
     pub(crate) nodes_with_rival_files: std::collections::BTreeSet<i32>,
 }

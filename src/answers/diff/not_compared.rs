@@ -25,11 +25,26 @@ impl DiffQuestion<'_, '_> {
             }
             caveats.extend(self.unknown_values());
             caveats.extend(self.rival_files());
+            caveats.extend(self.edits_without_original());
         }
         caveats.extend(self.unknown_defaults());
         caveats.extend(self.masked_secrets());
         caveats.extend(self.disputed_config());
         caveats
+    }
+
+    /// Such a file applies to both states, so its edits would pass unseen.
+    fn edits_without_original(&self) -> Option<Caveat> {
+        let nodes = &self.sources.nodes_without_earlier_file;
+        if nodes.is_empty() {
+            return None;
+        }
+        let summary = format!(
+            "not compared: the server.properties of {}; add the current version to {}",
+            join_with_noun("node", nodes),
+            self.sources.names[0]
+        );
+        Some(not_compared(summary, self.could_trip_the_gate(RiskSource::StaticConfig)))
     }
 
     fn rival_files(&self) -> Option<Caveat> {

@@ -150,6 +150,10 @@ fn edited_files_are_rated() {
     std::fs::write(&file, text + "log.retention.hours=2\n").unwrap();
     let (status, text) = run("Rate a pull", 2, temp.path());
     assert!(status == 1 && text.contains("from 7 days to 2 hours"), "{text}");
+
+    std::fs::remove_file(temp.path().join("current/configs/broker-2.properties")).unwrap();
+    let (status, text) = run("Rate a pull", 2, temp.path());
+    assert!(status == 2 && text.contains("the server.properties of node 2;"), "{text}");
 }
 
 #[test]

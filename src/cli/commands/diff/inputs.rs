@@ -33,6 +33,8 @@ pub(super) struct DiffInput<'a> {
     pub(super) server_properties: Vec<ServerProperties>,
     /// Those of `--server-properties` that fit its cluster.
     given: Vec<ServerProperties>,
+    /// The nodes that have a given file, but no copied one.
+    nodes_without_copy: Vec<i32>,
     /// Copied files that are for the same node, and differ.
     rivals: Vec<ServerProperties>,
     /// Whether those that were given replace the ones that were copied. A given file is from today,
@@ -58,6 +60,10 @@ impl<'a> DiffInput<'a> {
             copied = combine_configs(&copied, &[file]);
         }
 
+        let mut nodes_without_copy = nodes_of_files(&given);
+        let with_copy = nodes_of_files(&copied);
+        nodes_without_copy.retain(|id| !with_copy.contains(id));
+
         let server_properties = Vec::new();
         let mut input = Self {
             path,
@@ -65,6 +71,7 @@ impl<'a> DiffInput<'a> {
             request,
             server_properties,
             given,
+            nodes_without_copy,
             rivals,
             prefers_given_files,
             script: None,
@@ -177,6 +184,10 @@ impl<'a> DiffInput<'a> {
         let last = Coverage::of_log(log).gaps(period).pop();
         last.filter(|gap| gap.first_offset.is_some() && gap.last_offset.is_none())
     }
+}
+
+fn nodes_of_files(all: &[ServerProperties]) -> Vec<i32> {
+    all.iter().filter(|it| it.is_file()).filter_map(ServerProperties::node_id).collect()
 }
 
 /// The path, and the point in time as far as it is known.
@@ -439,6 +450,7 @@ impl<'a> DiffInputs<'a> {
             request: before.request.clone(),
             server_properties: before.server_properties.clone(),
             given: before.given.clone(),
+            nodes_without_copy: Vec::new(),
             rivals: before.rivals.clone(),
             script: Some(script.path.clone()),
             ..before
@@ -491,7 +503,18 @@ impl<'a> DiffInputs<'a> {
         if dead_node.is_none() && self.compares_by_name {
             dead_node = self.before.find_dead_node(args.from);
         }
+
+        // In a copy that is compared with itself, only the given files can differ.
+        let [first, second] =
+            sides.map(|it| it.path.canonicalize().unwrap_or_else(|_| it.path.to_path_buf()));
+        let is_one_state =
+            args.paths.len() == 2 && first == second && args.from.is_none() && args.to.is_none();
         Sources {
+            nodes_without_earlier_file: if is_one_state {
+                self.before.nodes_without_copy.clone()
+            } else {
+                Vec::new()
+            },
             preview: self.preview.clone(),
             dead_node,
             disputed_configs,
