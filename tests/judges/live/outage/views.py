@@ -20,8 +20,8 @@ def save_answer(binary, folder, view, path, part, env=None):
     answer = {
         "command": f"kraftlens whatif {path} {part}",
         "status": document.returncode,
-        # Warnings come before it.
-        "headline": page.stdout.partition("\n\n")[0].rpartition("\n")[2],
+        # The lines below it do not count: a yes must have its condition in the first one.
+        "headline": page.stdout.partition("\n")[0],
         "document": json.loads(document.stdout or "null"),
     }
     (folder / f"{view}.json").write_text(json.dumps(answer))
