@@ -3,7 +3,7 @@
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, shell_quote};
-use crate::diff::Selection;
+use crate::diff::{Selection, SelectionTerm};
 use crate::history::rows::{BlindSpots, EventRow, IntervalRow, event_rows};
 use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Elapsed, EventRanking, HistoryBounds, ObjectEvent,
@@ -11,7 +11,7 @@ use crate::history::{
 };
 use crate::image::{State, TransactionEnd};
 use crate::log::Log;
-use crate::model::Kind;
+use crate::model::{Kind, Selector};
 use crate::query::table::{MatchCounts, Query, Row};
 
 /// What is asked of a history.
@@ -109,8 +109,9 @@ impl<'a> HistoryQuestion<'a> {
         let asks_for_outages = if listing.is_of_intervals {
             self.blind_spots.hidden_intervals().into_iter().any(listing.includes_kind)
         } else {
-            // Whoever names such a time wants to know all that happened then.
-            self.bounds != HistoryBounds::default()
+            // Whoever names such a time wants to know all that happened then, and the history of a
+            // partition is mostly its outages.
+            self.bounds != HistoryBounds::default() || selection.wanted_terms().any(is_partitions)
         };
         let summary = Coverage::MAY_MISS_OUTAGES.to_owned();
         let caveat = Caveat { code: CaveatCode::UnknownPast, summary, is_doubt };
@@ -230,6 +231,17 @@ pub(crate) fn explain_lack_of_records(
         return None;
     };
     Some(Caveat::doubt(CaveatCode::MissingRecords, summary))
+}
+
+fn is_partitions(term: &SelectionTerm) -> bool {
+    matches!(
+        term,
+        SelectionTerm::Objects(
+            Selector::Partition(..)
+                | Selector::Named(Kind::Partition, _)
+                | Selector::Kind(Kind::Partition)
+        )
+    )
 }
 
 /// A remark on the records of an object that are no events, because they were not applied.

@@ -163,6 +163,8 @@ fn text_says_that_outages_may_be_missing_only_if_asked_about_them() {
     for (question, may_miss) in [
         ("payments --intervals", true),
         ("payments --to 1100", true),
+        ("partition:clicks-0", true),
+        ("--only partitions", true),
         ("payments", false),
         ("--intervals --only no-leader", false),
     ] {
