@@ -15,9 +15,13 @@ use crate::model::{Kind, Selector, suggest_names};
 
 const INCOMPLETE_ACLS_NOTE: &str = "Some records could not be read, so ACLs may be missing.";
 
-/// Names the settings that could allow more, and what settles them. `includes_controllers` is for
-/// controllers whose IDs are unknown.
-pub(super) fn doubt_about(unseen: &UnseenConfigs, includes_controllers: bool) -> Option<Caveat> {
+/// Names the unseen settings that have this `effect`, and what settles them. `includes_controllers`
+/// is for controllers whose IDs are unknown.
+pub(super) fn doubt_about(
+    effect: &str,
+    unseen: &UnseenConfigs,
+    includes_controllers: bool,
+) -> Option<Caveat> {
     if unseen.is_empty() {
         return None;
     }
@@ -30,7 +34,7 @@ pub(super) fn doubt_about(unseen: &UnseenConfigs, includes_controllers: bool) ->
         what += if unseen.nodes().is_empty() { " for" } else { ", and for" };
         what += " the controllers";
     }
-    let summary = format!("More may be allowed, because {what}. {}.", unseen.help());
+    let summary = format!("{effect}, because {what}. {}.", unseen.help());
     Some(Caveat::doubt(code, summary))
 }
 

@@ -45,7 +45,7 @@ impl<'a> AccessReview<'a> {
     ) -> Self {
         let authorizer = &history.authorizer;
         let scope = &filter.scope;
-        let unseen = authorizer.unseen_settings(scope, filter.deciders());
+        let unseen = authorizer.unseen_settings(filter);
         let mut rights = history.rights(filter);
         rights.retain(|right| right.period.is_current());
         let summary = summarize_rights(authorizer, &rights, filter, None, !unseen.is_empty());
@@ -90,7 +90,7 @@ impl<'a> AccessReview<'a> {
         bounds: HistoryBounds,
     ) -> Self {
         let authorizer = &history.authorizer;
-        let mut unseen = authorizer.unseen_settings(&filter.scope, filter.deciders());
+        let mut unseen = authorizer.unseen_settings(filter);
         // Today's nodes need not be those of the period, so name them only to tell them from others.
         if !authorizer.settings.knows_authorizer() && !authorizer.settings.knows_super_users() {
             unseen = unseen.without_nodes();
@@ -261,7 +261,12 @@ impl<'a> AccessReview<'a> {
             let includes_controllers = !settings.knows_controllers()
                 && !matches!(self.filter.deciders(), Deciders::Brokers)
                 && (settings.knows_authorizer() || !unseen.nodes().is_empty());
-            self.caveats.extend(caveats::doubt_about(unseen, includes_controllers));
+            // Otherwise, the first line has said that the settings could change the answer.
+            let lists_rights = !self.filter.is_single_request()
+                && self.rights.iter().any(|right| right.reason.is_allow());
+            let effect =
+                if lists_rights { "More may be allowed" } else { "This answer is not certain" };
+            self.caveats.extend(caveats::doubt_about(effect, unseen, includes_controllers));
         } else {
             self.caveats.extend(caveats::assumption_about(unseen));
         }

@@ -1,7 +1,8 @@
 //! The decision on a request.
 
 use super::{
-    Acl, AclSet, Authorization, AuthorizerSettings, Deciders, Principal, Resources, Scope,
+    AccessFilter, Acl, AclSet, Authorization, AuthorizerSettings, Deciders, Principal, Resources,
+    Scope,
 };
 use crate::image::Image;
 use crate::kafka::codes::AclOperation;
@@ -141,8 +142,10 @@ impl Authorizer {
             && self.acls.for_resources(resources).next().is_none()
     }
 
-    /// The unseen settings that could allow more of a scope's requests than are known to be.
-    pub(crate) fn unseen_settings(&self, scope: &Scope, deciders: Deciders) -> UnseenConfigs {
+    /// The unseen settings that could allow more of a filter's requests than are known to be.
+    pub(crate) fn unseen_settings(&self, filter: &AccessFilter) -> UnseenConfigs {
+        let scope = &filter.scope;
+        let deciders = filter.deciders();
         let is_seen = |reason, deciders| self.settings.is_seen(reason, &scope.principal, deciders);
         let allows_all =
             |role| is_seen(Reason::NoAuthorizer, role) || is_seen(Reason::SuperUser, role);
@@ -155,7 +158,10 @@ impl Authorizer {
         }
 
         let mut unseen = self.settings.unseen(deciders);
-        if scope.resources.is_single && self.acls.for_resources(&scope.resources).next().is_some() {
+        let has_acl = |scope: &Scope| self.acls.for_resources(&scope.resources).next().is_some();
+        // A cluster without ACLs may be open to everyone, whatever those of the topic say.
+        let cluster = filter.operation.and_then(|operation| scope.on_cluster_for(operation));
+        if scope.resources.is_single && has_acl(scope) && cluster.as_ref().is_none_or(has_acl) {
             unseen.retain_keys(|key| key != ALLOW_EVERYONE_KEY);
         }
         unseen
