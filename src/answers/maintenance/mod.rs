@@ -1,9 +1,12 @@
 //! The answers to questions about a planned step: an outage, an upgrade or a retirement.
 
 pub(crate) mod outage;
+pub(crate) mod outage_rows;
 pub(crate) mod outage_wording;
 pub(crate) mod request;
+pub(crate) mod request_rows;
 pub(crate) mod request_wording;
+pub(crate) mod row;
 
 use crate::base::answer::{Answer, AnswerStatus, Doubt, Emphasis, Headline};
 use crate::base::caveat::{Caveat, CaveatCode};

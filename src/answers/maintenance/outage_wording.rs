@@ -56,14 +56,16 @@ pub(super) fn headline_of_each(brokers: &[Outage<'_>], racks: &[Outage<'_>]) -> 
     let mut sentences = Vec::new();
     if !safe.is_empty() {
         let conditions = list_conditions(&merge_assumptions(&safe));
-        sentences.push(with_conditions(describe_stop(&safe, brokers), &conditions) + ".");
+        let answer = capitalize(&describe_stop(&safe, brokers));
+        sentences.push(with_conditions(answer, &conditions) + ".");
     }
     if !open.is_empty() {
         let mut conditions = list_conditions(&merge_assumptions(&open));
         let others = open.iter().flat_map(|outage| outage.possible_harm().other_conditions);
         conditions.extend(others.unique());
+        // The condition comes first, so that half a sentence is no go-ahead.
         let answer = describe_stop(&open, brokers);
-        sentences.push(format!("{answer}, but only if {}.", conditions.join(" and ")));
+        sentences.push(format!("If {}, {answer}.", conditions.join(" and ")));
     }
 
     let mut emphasis = if open.is_empty() { Emphasis::Calm } else { Emphasis::Warning };
@@ -87,10 +89,11 @@ pub(super) fn headline_of_each(brokers: &[Outage<'_>], racks: &[Outage<'_>]) -> 
 fn describe_stop(outages: &[&Outage<'_>], all: &[Outage<'_>]) -> String {
     let ids = Vec::from_iter(outages.iter().flat_map(|outage| &outage.failed.brokers));
     let all = Vec::from_iter(all.iter().flat_map(|outage| &outage.failed.brokers));
-    let brokers = capitalize(ShortForm::of_ids("broker", &ids, &all).with_every_item());
+    let short_form = ShortForm::of_ids("broker", &ids, &all);
+    let brokers = short_form.with_every_item();
     match ids.len() {
         1 => format!("{brokers} can be shut down"),
-        count if count == all.len() => format!("Any one of the {count} brokers can be shut down"),
+        count if count == all.len() => format!("any one of the {count} brokers can be shut down"),
         _ => format!("{brokers} can be shut down one at a time"),
     }
 }

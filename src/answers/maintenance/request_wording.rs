@@ -1,7 +1,7 @@
 //! The sentences that answer whether an upgrade or a retirement would work.
 
 use crate::base::answer::{Answer, AnswerStatus, Emphasis, Headline};
-use crate::base::text::{ZonedRfc3339, capitalize, join_and};
+use crate::base::text::{ZonedRfc3339, join_and};
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, latest_production_level};
 use crate::model::availability::MIN_ISR_KEY;
@@ -257,7 +257,7 @@ impl Wording<'_> {
             } else {
                 format!("the brokers' {MIN_ISR_KEY} is {}", rewrite.default)
             };
-            return capitalize(&format!("{}, but only if {condition}", parts.join(", and ")));
+            return format!("If {condition}, {}", parts.join(", and "));
         }
         self.affirm(&parts.join(", and "))
     }
@@ -324,7 +324,7 @@ fn format_change(verdict: &FeatureVerdict) -> String {
     )
 }
 
-pub(crate) fn describe_condition(condition: UpdateCondition) -> String {
+pub(super) fn describe_condition(condition: UpdateCondition) -> String {
     let releases = format!("Kafka {KRAFT_VERSION_UPGRADE_SINCE}");
     match condition {
         UpdateCondition::NoEffect => {

@@ -2,11 +2,10 @@
 
 use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
-use crate::answers::maintenance::outage_wording::{
-    describe_further_assumptions, describe_impact, describe_shutdown,
-};
+use crate::answers::maintenance::outage_rows::StopSummary;
+use crate::answers::maintenance::outage_wording::describe_shutdown;
 use crate::base::lazy::get_or_init_parallel;
-use crate::base::text::{Thousands, join_and, join_with_noun};
+use crate::base::text::{Thousands, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
 use crate::image::{BrokerState, ConfigResource, FieldSet, Image, Needs, State};
@@ -17,9 +16,7 @@ use crate::model::{DerivedState, Id, Object, ObjectData, Value};
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage};
 use crate::render::lanes::{Lane, LaneState};
-use crate::render::pages::maintenance::whatif::outage_summary_rows;
 use crate::render::{Link, Page, Row, RowValue, Tone};
-use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
@@ -137,38 +134,21 @@ fn describe_stop(
     derived: &DerivedState<'_>,
 ) -> Page {
     let mut body = Page::default();
-    if let Some(reason) = &premises.unknown_because {
-        body.note(format!("No prediction is possible. {reason}"));
-        return body;
-    }
-    if let Some(reason) = &premises.unsafe_because {
-        body.line(format!("Repair this cluster first. {reason}"), Tone::Error);
-        return body;
-    }
-
-    let mut effect = Row::new("Effect", describe_impact(outage));
-    if outage.is_harmful() {
-        effect = effect.with_tone(Tone::Warning);
-    }
-    let mut rows = Vec::new();
-    if outage.affected_partitions.is_empty() {
-        rows.push(effect);
-    } else {
-        rows.push(effect.with_link(Link::Outage(broker)));
-        rows.push(Row::new("Topics", describe_topics(outage)));
-    }
-    rows.extend(outage_summary_rows(outage));
-    if let Some(assumed) = describe_further_assumptions(outage) {
-        rows.push(Row::new("Assumed", assumed));
-    }
-    if derived.state().image().is_incomplete() {
-        let text = "some records, which are missing or cannot be read";
-        rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));
-    }
-
-    body = rows.into();
-    if let Some(note) = describe_shutdown(premises) {
-        body.note(note);
+    match StopSummary::new(outage, premises, derived.state().image().is_incomplete()) {
+        StopSummary::Unknown(reason) => body.note(reason),
+        StopSummary::Refused(reason) => body.line(reason, Tone::Error),
+        StopSummary::Predicted { effect, details } => {
+            let mut effect = Row::from(effect);
+            if !outage.affected_partitions.is_empty() {
+                effect = effect.with_link(Link::Outage(broker));
+            }
+            let mut rows = vec![effect];
+            rows.extend(details.into_iter().map(Row::from));
+            body = rows.into();
+            if let Some(note) = describe_shutdown(premises) {
+                body.note(note);
+            }
+        }
     }
     body
 }
@@ -377,16 +357,6 @@ impl<'a> PageBuilder<'_, 'a> {
 }
 
 /// The topics that are hit worst, and how many others are hit.
-fn describe_topics(outage: &Outage<'_>) -> String {
-    const MAX_NAMED: usize = 3;
-    let mut topics = outage.affected_partitions.iter().map(|it| it.topic.name()).unique();
-    let mut parts: Vec<String> = topics.by_ref().take(MAX_NAMED).map(ToString::to_string).collect();
-    if let more @ 1.. = topics.count() {
-        parts.push(format!("{} more", Thousands(more as u64)));
-    }
-    join_and(parts)
-}
-
 /// `■■■■········ 4,000; the median is 4,000`.
 fn describe_share(count: u64, median: u64, max: u64) -> String {
     let filled = (count * BAR_WIDTH).div_ceil(max.max(1)).min(BAR_WIDTH);

@@ -3,7 +3,7 @@
 
 use super::{RunOutput, arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{
-    T, broker, config, controller, feature, partition, topic, voters, write,
+    T, acl, broker, config, controller, feature, partition, topic, voters, write,
 };
 use crate::support::{case, copy_dir, project, sweep, unpack};
 use kraftlens::internal::base::ids::Uuid;
@@ -89,6 +89,36 @@ fn a_denial_needs_the_settings_of_every_node_that_decides() {
     let (_, json) =
         folder.expect("access @/before User:billing topic:ledger --operation read", 0, "Yes");
     assert!(!has_doubt(&json));
+}
+
+#[test]
+fn the_acls_of_a_topic_do_not_close_a_cluster_that_has_none() {
+    const LITERAL: i8 = 3;
+    const READ: i8 = 3;
+    const ALLOW: i8 = 3;
+    let reader = |id, name| acl(Uuid([id; 16]), (name, LITERAL), ("User:ann", "*"), READ, ALLOW);
+    let mut records = vec![
+        feature("metadata.version", 25),
+        broker(1, 3, 25, "a", &[]).set("LogDirs", vec![Uuid([1; 16])]),
+        topic("t", T),
+        reader(1, "t"),
+    ];
+    let known = "--assume super.users= \
+        --assume authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    let ask = |operation| format!("access @/log User:eve topic:t --operation {operation} {known}");
+
+    let folder = Folder::of_records(&records);
+    folder.expect(&ask("read"), 1, "No: ");
+    for operation in ["create", "delete"] {
+        let line = ask(operation);
+        let (text, _) =
+            folder.expect(&line, 2, "No, unless allow.everyone.if.no.acl.found is true");
+        assert!(!text.out.contains("More may be allowed"), "{}", text.out);
+        folder.expect(&format!("{line} --assume allow.everyone.if.no.acl.found=true"), 0, "Yes");
+    }
+
+    records.push(reader(2, "kafka-cluster").set("ResourceType", 4i8));
+    Folder::of_records(&records).expect(&ask("delete"), 1, "No: ");
 }
 
 #[test]
@@ -187,9 +217,9 @@ fn whatif_cannot_tell_where_a_min_isr_of_two_would_stop_writes() {
     assert_eq!(csv.matches("possibly-under-min-isr").count(), 2, "{csv}");
     assert!(!folder.run(&format!("whatif @/before 12 {FILES} -o csv")).out.contains("possibly"));
 
-    let condition = "Any one of the 3 brokers can be shut down, but only if the brokers' \
-        min.insync.replicas is at most 1";
-    folder.expect("whatif @/before", 2, condition);
+    let condition = "If the brokers' min.insync.replicas is at most 1";
+    let (text, _) = folder.expect("whatif @/before", 2, condition);
+    assert!(text.out.contains(", any one of the 3 brokers can be shut down."), "{}", text.out);
     folder.expect(&format!("whatif @/before 12 {FILES}"), 1, "Without node 12, 2 partitions");
 }
 
@@ -411,12 +441,12 @@ fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
         partition(T, 0, &[1]),
     ];
     let line = "preflight @/log eligible.leader.replicas.version=1 --release 4.3";
-    let condition =
-        "The cluster can be upgraded to eligible.leader.replicas.version 1, but only if";
+    let condition = "If the brokers";
 
     let folder = Folder::of_records(&start);
     let (text, json) = folder.expect(line, 2, condition);
     assert!(has_doubt(&json) && json["safe"] == false, "{json}");
+    assert!(text.out.contains("min.insync.replicas, the cluster can be upgraded"), "{}", text.out);
     assert!(text.out.contains("--server-properties"), "{}", text.out);
 
     let line_with_files = format!("{line} {FILES}");

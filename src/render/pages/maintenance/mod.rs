@@ -4,13 +4,23 @@ pub(crate) mod preflight;
 pub(crate) mod whatif;
 
 use crate::answers::maintenance::StepAnswer;
+use crate::answers::maintenance::row::{MAX_ROWS, StepRow};
 use crate::base::answer::AnswerStatus;
 use crate::base::text::{Detail, Thousands};
 use crate::render::pages::info::describe_not_checked;
 use crate::render::{Page, Row, Tone};
 
-/// How many brokers or partitions are shown; JSON has them all.
-const MAX_ROWS: usize = 12;
+impl From<StepRow> for Row {
+    fn from(row: StepRow) -> Self {
+        let StepRow { label, text, emphasis, is_prose } = row;
+        let row = if is_prose { Self::prose(label, text) } else { Self::new(label, text) };
+        row.with_tone(Tone::from_emphasis(emphasis))
+    }
+}
+
+fn to_rows(rows: Vec<StepRow>) -> Vec<Row> {
+    rows.into_iter().map(Row::from).collect()
+}
 
 /// The first rows, and a count of the others, which are not built.
 fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {

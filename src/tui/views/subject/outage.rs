@@ -1,9 +1,9 @@
 //! The partitions that stopping a broker would harm, the worst first.
 
+use crate::answers::maintenance::outage_rows::partition_row;
 use crate::image::Needs;
 use crate::model::Id;
 use crate::predict::outage::{Impact, Outage};
-use crate::render::pages::maintenance::whatif::partition_row;
 use crate::render::subject::simulate_stop;
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
