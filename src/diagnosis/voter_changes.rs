@@ -5,7 +5,7 @@
 
 use crate::base::ids::NodeId;
 use crate::base::problem::{Downtime, Fix, FixAction};
-use crate::base::text::{join_all_with_noun, join_with_noun};
+use crate::base::text::join_all_with_noun;
 use crate::image::{BrokerList, Image};
 use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::kafka::configs::{AUTO_JOIN_KEY, BOOTSTRAP_SERVERS_KEY};
@@ -370,7 +370,7 @@ impl VoterChanges<'_> {
         let mut down = others.to_vec();
         down.retain(|voter| self.cluster.brokers.get(voter).is_some_and(|broker| broker.fenced));
         if !down.is_empty() {
-            let nodes = join_with_noun("node", &down);
+            let nodes = join_all_with_noun("node", &down);
             text += &format!(". Do not go on while {nodes} may be down");
         }
         if matches!(others.len(), 1 | 2) {
@@ -487,7 +487,7 @@ impl VoterChanges<'_> {
     /// The restart of the brokers outside the quorum, if there are any.
     fn restart_brokers(self, id: i32) -> Option<Fix> {
         let brokers = self.brokers_outside_quorum(id);
-        let names = join_with_noun("broker", &brokers);
+        let names = join_all_with_noun("broker", &brokers);
         let restart = match brokers.len() {
             0 => return None,
             1 => format!("restart {names}, so that it uses the new list"),

@@ -136,7 +136,7 @@ impl Keeper<'_> {
             steps.push(Step { action: Action::Start { nodes }, only_if });
         }
 
-        let names = self.cluster.node_names(to_stop);
+        let names = self.cluster.all_node_names(to_stop);
         let keep = Fix::wait(format!("keep {names} running, or {cost}"));
         let stop = format!("stop {names}, and run `kraftlens audit` again for the next steps");
         let repair = Fix::stop(Downtime::Together, self.cluster.node_ids(to_stop), stop);

@@ -2,7 +2,7 @@
 //! command come from it.
 
 use crate::base::ids::NodeId;
-use crate::base::text::{Detail, ShortForm, join_with_noun, shell_quote};
+use crate::base::text::{Detail, ShortForm, join_all_with_noun, join_with_noun, shell_quote};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::fmt;
@@ -636,7 +636,7 @@ impl FixAction {
             | Self::Recover(text) => text.clone(),
             Self::BringBack { brokers, .. } => format!(
                 "run `kraftlens audit` to see how to start {} safely",
-                join_with_noun("broker", brokers)
+                join_all_with_noun("broker", brokers)
             ),
             Self::EditFiles(text) => format!("{text}. Make these changes as the Kafka user"),
             Self::Mount(volume) => volume.describe_mount("it"),

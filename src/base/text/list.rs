@@ -52,8 +52,7 @@ fn join_as_ranges(items: &[impl fmt::Display]) -> Option<String> {
     if items.len() <= MAX_LISTED {
         return None;
     }
-    let ids: Vec<u64> =
-        items.iter().map(|it| it.to_string().parse().ok()).collect::<Option<_>>()?;
+    let ids: Vec<u64> = items.iter().map(|it| parse_id(&it.to_string())).collect::<Option<_>>()?;
 
     let mut parts = Vec::new();
     for run in ids.chunk_by(|id, next| id.checked_add(1) == Some(*next)) {
@@ -63,6 +62,11 @@ fn join_as_ranges(items: &[impl fmt::Display]) -> Option<String> {
         }
     }
     (parts.len() <= MAX_LISTED).then(|| join_all(parts))
+}
+
+/// `None` for a name such as `007`, which a range would spell differently.
+fn parse_id(text: &str) -> Option<u64> {
+    text.parse().ok().filter(|id: &u64| id.to_string() == text)
 }
 
 /// How much of a text a reader gets.
@@ -175,6 +179,9 @@ mod tests {
         assert_eq!(join_with_noun("node", &[1, 2, 3, 4, 5]), "nodes 1, 2, 3, 4 and 5");
         assert_eq!(join_with_noun("node", &[1, 2, 3, 5, 6, 9]), "nodes 1-3, 5, 6 and 9");
         assert_eq!(join_with_noun("node", &[1, 3, 5, 7, 9, 11]), "nodes 1, 3, 5 and 3 more");
+
+        let names = ["01", "02", "03", "04", "05", "06"];
+        assert_eq!(join_with_noun("topic", &names), "topics 01, 02, 03 and 3 more");
     }
 
     #[test]

@@ -5,7 +5,7 @@
 use super::Cause;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Command, Downtime, Fix, FixAction, Precaution};
-use crate::base::text::join_with_noun;
+use crate::base::text::join_all_with_noun;
 use crate::diagnosis::backup_fix;
 use crate::evidence::Cluster;
 use crate::image::{Image, Topic};
@@ -72,7 +72,8 @@ pub(in crate::diagnosis) fn stop_before_election(
 ) -> Vec<Fix> {
     let image = cluster.best_node().state().image();
     let policy = UncleanElectionPolicy::from_files(image, &cluster.server_properties(&[]));
-    let stop = format!("stop {} now, before the next election", join_with_noun("broker", &brokers));
+    let stop =
+        format!("stop {} now, before the next election", join_all_with_noun("broker", &brokers));
     stop_without_unclean_election(image, &policy, topics, brokers, stop)
 }
 

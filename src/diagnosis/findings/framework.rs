@@ -9,7 +9,9 @@ pub(super) use crate::base::problem::explanations::{
 pub(super) use crate::base::problem::{
     CausedBy, Code, CodeHelp, Downtime, Fix, FixAction, Problem, Severity, Subject, SubjectId,
 };
-pub(super) use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
+pub(super) use crate::base::text::{
+    HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
+};
 pub(super) use crate::diagnosis::Scope;
 pub(super) use crate::evidence::{Cluster, NodeIndex};
 pub(super) use itertools::Itertools as _;

@@ -50,6 +50,7 @@ pub(crate) struct SummaryFrame {
 enum Priority {
     Low,
     Medium,
+    /// "Not checked", which moves to the last line instead of being dropped.
     High,
     /// Identifies the files, so it is never dropped.
     Essential,
@@ -70,6 +71,8 @@ struct Summary {
     facts: Vec<(Priority, Row)>,
     /// Whoever opens a snapshot wants to know what is in it, so the advice gives way to the facts.
     keeps_facts: bool,
+    /// What was not checked, once there is no room for its row.
+    not_checked: Option<String>,
     other_problems: Vec<Row>,
     /// What could not be read, or was read in a special way.
     notes: Vec<Row>,
@@ -96,6 +99,7 @@ impl Summary {
             has_backup,
             facts: ranked_cluster_rows(assessment, detail),
             keeps_facts: is_only_a_snapshot(cluster.best_node()),
+            not_checked: None,
             other_problems: other_problem_rows(assessment),
             notes,
         }
@@ -112,7 +116,7 @@ impl Summary {
             }
             return true;
         }
-        if self.drop_fact(Priority::Low) {
+        if self.take_fact(Priority::Low).is_some() {
             return true;
         }
         if self.evidence.len() > MAIN_EVIDENCE_ROWS {
@@ -123,10 +127,11 @@ impl Summary {
             self.loss.clear();
             return true;
         }
-        if self.drop_fact(Priority::Medium)
-            || self.evidence.pop().is_some()
-            || self.drop_fact(Priority::High)
-        {
+        if self.take_fact(Priority::Medium).is_some() || self.evidence.pop().is_some() {
+            return true;
+        }
+        if let Some(row) = self.take_fact(Priority::High) {
+            self.not_checked = Some(format!("{}: {}.", row.label, row.text));
             return true;
         }
         // The steps include the fixes for the other problems that prevent a start.
@@ -147,12 +152,12 @@ impl Summary {
         true
     }
 
-    fn drop_fact(&mut self, priority: Priority) -> bool {
+    fn take_fact(&mut self, priority: Priority) -> Option<Row> {
         if self.keeps_facts {
-            return false;
+            return None;
         }
-        let index = self.facts.iter().rposition(|(other, _)| *other == priority);
-        index.map(|index| self.facts.remove(index)).is_some()
+        let index = self.facts.iter().rposition(|(other, _)| *other == priority)?;
+        Some(self.facts.remove(index).1)
     }
 
     fn page(&self, above: &Page, footer: Option<&str>) -> Page {
@@ -165,10 +170,11 @@ impl Summary {
         );
 
         // A line of its own would push the steps off many pages.
-        let mut last_line = Vec::from_iter(footer);
+        let mut last_line = Vec::from_iter(self.not_checked.as_deref());
         if self.has_backup {
-            last_line.insert(0, BACKUP_NOTE);
+            last_line.push(BACKUP_NOTE);
         }
+        last_line.extend(footer);
         if !last_line.is_empty() {
             page.add_footer(Some(&last_line.join(" ")));
         }

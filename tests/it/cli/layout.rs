@@ -2,9 +2,11 @@
 //! lists are short without `-v`, and a condition is stated once.
 
 use super::{arg, items, kraftlens, only_cluster, problems, run_json};
-use crate::support::builder::{self, T, feature, partition, topic};
+use crate::recover::Drill;
+use crate::support::builder::{self, D1, D2, T, feature, partition, topic};
 use crate::support::{case, member_paths, project, samples, subdirs, sweep, unpack};
 use itertools::Itertools as _;
+use kraftlens::Uuid;
 use kraftlens::internal::cli::run_in_process;
 use kraftlens::internal::record::record;
 use kraftlens::internal::tui::HeadlessApp;
@@ -196,6 +198,51 @@ fn five_leaders_are_named() {
     let temp = tempfile::tempdir().unwrap();
     write_outage(temp.path(), &[1, 3, 5, 7, 9]);
     assert_shows(&info_screen(temp.path()), "Confirm that brokers 1, 3, 5, 7 and 9 are still up");
+}
+
+#[test]
+fn a_step_names_every_broker_that_it_acts_on() {
+    let ids = [1, 3, 5, 7, 9, 11];
+    let mut records = vec![feature("metadata.version", 23), topic("orders", T)];
+    records.extend(ids.iter().chain(&[100]).map(|&id| builder::broker(id, 0, 33, "a", &[])));
+    for (number, id) in (0..).zip(ids) {
+        let replicas = partition(T, number, &[100, id]).set("Directories", vec![D1, D2]);
+        records.push(replicas.set("Isr", vec![100]));
+        let change = record("BrokerRegistrationChangeRecord", 2).set("BrokerId", id);
+        records.push(change.set("BrokerEpoch", 10i64).set("LogDirs", vec![D1]));
+    }
+    let temp = tempfile::tempdir().unwrap();
+    builder::write(temp.path(), &records);
+
+    let page = kraftlens(["audit", arg(temp.path())]).out;
+    assert_shows(&page, "log directories of brokers 1, 3, 5 and 3 more have failed");
+    assert_shows(&page, "restart brokers 1, 3, 5, 7, 9 and 11.");
+}
+
+#[test]
+fn a_full_screen_still_says_what_was_not_checked() {
+    let screen = info_screen(&case("brokers/gone-but-registered"));
+    assert_shows(&screen, "Unregister broker 1003:");
+    assert_shows(&screen, "Not checked: ");
+}
+
+#[test]
+fn a_recovery_counts_many_topics_without_retention_and_lists_them_on_request() {
+    let drill = Drill::new("corrupt-batch-single");
+    let topics = [("stock", Uuid([81; 16])), ("tickets", Uuid([82; 16]))];
+    let records = topics.map(|(name, id)| [topic(name, id), partition(id, 0, &[1])]);
+    drill.append("node", records.as_flattened());
+    let path = arg(drill.root());
+
+    let warning = "disables retention for clicks, orders, payments and 3 more (-v lists them)";
+    assert_shows(&kraftlens(["recover", path]).out, warning);
+
+    let page = kraftlens(["recover", path, "-v"]).out;
+    let (_, rest) = page.split_once("disables retention for these topics").unwrap();
+    let listed = rest.lines().skip(2).take(6).join("\n");
+    for name in ["clicks", "orders", "payments", "refunds", "stock", "tickets"] {
+        assert_shows(&listed, name);
+    }
 }
 
 #[test]

@@ -114,8 +114,9 @@ impl Report for TooNewRecord {
                 "Unless it is patched, Kafka would stop at this record, and again on every restart.",
             )
             .fix(Fix::new(format!(
-                "upgrade {names} to Kafka {needed} or later, or make sure that every node has the \
-                 patch that wrote the record"
+                "upgrade {} to Kafka {needed} or later, or make sure that every node has the \
+                 patch that wrote the record",
+                join_all_with_noun("node", &self.older_nodes)
             )))
     }
 }

@@ -141,7 +141,7 @@ impl Report for MissingTransactionIndex {
         let listed = self.replicas.iter().take(MAX_LISTED_PARTITIONS);
         let listed = listed.map(|replica| replica.to_subject(broker)).collect();
         problem.subjects = Subjects { count: self.replicas.len() as u64, listed };
-        problem.fixes = self.fixes(&partitions);
+        problem.fixes = self.fixes(&join_all(&names));
         problem
     }
 }

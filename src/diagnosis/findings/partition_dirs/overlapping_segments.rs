@@ -1,4 +1,3 @@
-use crate::base::text::join_all;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::log_dirs::SegmentOverlap;
 use crate::evidence::partition_assessment::topic_configs::is_compacted;

@@ -1,4 +1,3 @@
-use crate::base::text::join_all_with_noun;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use std::collections::{BTreeMap, BTreeSet};

@@ -134,7 +134,7 @@ impl Report for RecordsAtRisk {
 
 /// For a new list for which no startup can be planned yet.
 fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
-    let names = cluster.node_names(&list.newcomers);
+    let names = cluster.all_node_names(&list.newcomers);
     // Their log directories may have partitions, so those must not be formatted again.
     let clear = format!("move only {METADATA_DIR} out of the log directories");
     if cluster.node_with_voter_set().has_voter_set() {
@@ -151,7 +151,7 @@ fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
     let mut dynamic = list.newcomers.clone();
     dynamic.retain(|&index| cluster.nodes[index].has_voter_set());
     if !dynamic.is_empty() {
-        let names = cluster.node_names(&dynamic);
+        let names = cluster.all_node_names(&dynamic);
         advice += &format!("On {names}, which you formatted for a dynamic quorum, {clear}. ");
     }
     Fix::new(format!(

@@ -59,6 +59,7 @@ impl Report for ReplayFailure {
                  min.insync.replicas was changed."
             ));
 
+        let names = cluster.all_node_names(&self.nodes);
         let upgrade =
             Fix::new(format!("install Kafka 4.2 or later on {names} before the next start"));
         if self.is_stopped {

@@ -366,7 +366,7 @@ fn add_fixes_for_stopped(
         let action = format!(
             "reassign the replicas to {} with kafka-reassign-partitions.sh, then unregister \
              {brokers}",
-            join_with_noun("broker", &replacements)
+            join_all_with_noun("broker", &replacements)
         );
         violations.add_fix_when("if you are replacing a broker", action);
     }
@@ -424,7 +424,7 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
     let empty = context.empty_brokers();
     let mut targets = "other brokers".to_owned();
     if !empty.is_empty() {
-        targets = join_with_noun("broker", &empty);
+        targets = join_all_with_noun("broker", &empty);
         violations
             .add_note(format!("The replicas were not reassigned before the shutdown of {names}."));
         add_empty_brokers_fact(context, violations);
@@ -450,7 +450,7 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
 
     reassign += &format!(
         ". Afterwards, keep {} running for as long as the quorum includes {}",
-        join_with_noun("controller", &combined),
+        join_all_with_noun("controller", &combined),
         if combined.len() == 1 { "it" } else { "them" }
     );
     violations.add_fix_when(when, reassign);

@@ -59,7 +59,7 @@ pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut 
     }
     if cannot_cancel.count > 0 {
         let names = cannot_cancel.list_names();
-        let in_sync = join_with_noun("broker", &Vec::from_iter(in_sync));
+        let in_sync = join_all_with_noun("broker", &Vec::from_iter(in_sync));
         let action = format!(
             "reassign {names} to running brokers, including {in_sync}. Going back to the original \
              replicas would be refused, because none of them is in the ISR"

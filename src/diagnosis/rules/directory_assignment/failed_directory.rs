@@ -65,6 +65,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.set_summary(summary.clone());
     violations.set_summary_if_one(summary);
     if !has_offline {
+        let brokers = join_all_with_noun("broker", &ids);
         let restart = format!(
             "check whether the disk is broken or full, fix that, and restart {brokers}. Kafka does \
              not use a failed directory again until then"

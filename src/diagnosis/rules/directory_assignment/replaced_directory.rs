@@ -137,7 +137,7 @@ fn advise_before_election(
     violations: &mut Violations<'_>,
 ) {
     let ids: Vec<i32> = waiting.iter().map(|it| it.broker).sorted().dedup().collect();
-    let brokers = join_with_noun("broker", &ids);
+    let brokers = join_all_with_noun("broker", &ids);
     violations.set_faulty_nodes(&ids);
     // Kafka: leader.imbalance.check.interval.seconds.
     violations.add_note(
@@ -265,7 +265,7 @@ fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) 
     // If another replica can lead, the broker would truncate the old messages to match it.
     if all.iter().all(|it| it.partition.replica_count() == 1) {
         let ids: Vec<i32> = all.iter().map(|it| it.broker).sorted().dedup().collect();
-        let brokers = join_with_noun("broker", &ids);
+        let brokers = join_all_with_noun("broker", &ids);
         let warning = "if you accept losing the messages that are only on the new disk";
         let stop = Fix::stop(Downtime::ForRepair, to_node_ids(&ids), format!("stop {brokers}"));
         violations.add_dangerous_fix(warning, stop);

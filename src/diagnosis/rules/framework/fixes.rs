@@ -4,7 +4,7 @@
 use super::{Check, Context, PartitionContext, PartitionName, Severity, Violations};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction};
-use crate::base::text::{Thousands, join_with_noun};
+use crate::base::text::{Thousands, join_all_with_noun, join_with_noun};
 use crate::image::{BrokerState, Image};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange, UpgradeType};
 use crate::kafka::codes::ConfigResourceType;
@@ -74,7 +74,7 @@ pub(crate) fn lost_data_fix(
         let start = format!(
             "start {}. A replica of {name} that is behind can then become the leader, but only \
              in an unclean election",
-            join_with_noun("broker", &behind)
+            join_all_with_noun("broker", &behind)
         );
         return Some(Fix::start(behind, start).last_resort(
             "if all complete replicas are lost, and you accept losing the messages that the new \
@@ -315,7 +315,8 @@ pub(crate) fn explain_by_refill(
     violations
         .set_summary(format!("replicas are being copied to a new log directory on {brokers}"));
     violations.add_fix(Fix::wait(format!(
-        "do not stop another broker until the replicas on {brokers} are back in the ISR"
+        "do not stop another broker until the replicas on {} are back in the ISR",
+        join_all_with_noun("broker", &refilling)
     )));
     true
 }

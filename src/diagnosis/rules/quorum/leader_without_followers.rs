@@ -60,7 +60,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
     let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
     if !voted.is_empty() {
-        let voted = join_with_noun("node", &voted);
+        let voted = join_all_with_noun("node", &voted);
         violations.add_fix(format!(
             "check the connection from {voted} to node {leader} (address, firewall and \
              authentication)"

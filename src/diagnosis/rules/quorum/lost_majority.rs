@@ -48,7 +48,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
         violations.set_faulty_nodes(&down);
-        let start = format!("start {nodes}. No repair is needed");
+        let start = format!("start {}. No repair is needed", join_all_with_noun("node", &down));
         violations.add_fix(Fix::start(down.iter().map(|id| NodeId(*id)), start));
     }
 }

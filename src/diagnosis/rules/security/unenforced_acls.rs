@@ -44,7 +44,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(enable_authorizer_fix(context));
     }
     if !open_brokers.is_empty() {
-        let brokers = join_with_noun("broker", &open_brokers);
+        let brokers = join_all_with_noun("broker", &open_brokers);
         violations.add_dangerous_fix(
             "if you accept that this cuts off every client and node that has no credentials",
             format!("require SASL or client certificates on the listeners of {brokers}"),

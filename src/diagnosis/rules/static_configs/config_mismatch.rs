@@ -95,6 +95,7 @@ fn check_min_isr_of_new_cluster(context: &Context<'_>, violations: &mut Violatio
     violations
         .set_summary_if_one(format!("a new cluster needs {MIN_ISR_KEY} on its controllers too"));
     add_key(MIN_ISR_KEY, detail, violations);
+    let names = join_all_with_noun("controller", &ids);
     let set = Fix::new(format!("set {MIN_ISR_KEY}={wanted} on {names} before the first start"));
     violations.add_fix(set.setting_in_files(&ids, MIN_ISR_KEY, &wanted.to_string()));
 }
@@ -215,6 +216,7 @@ fn check_inter_broker_listener(context: &Context<'_>, violations: &mut Violation
                 format!("{listener} on broker {id}, but there is no such listener on {others}");
             violations.set_summary_if_one(format!("broker {id} cannot replicate from {others}"));
             add_key(KEY, detail, violations);
+            let others = join_all_with_noun("broker", &lacking);
             return violations.add_fix(format!(
                 "give {others} that listener, or set {KEY} on broker {id} to one that all brokers \
                  have"
