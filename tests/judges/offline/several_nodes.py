@@ -341,7 +341,7 @@ def audit(binary, seed, healthy, work, only=None):
 
 # ---- Reading the text
 
-NODES = r"(?:nodes?|brokers?|controllers?) (\d+(?:(?:, | and )\d+)*)"
+NODES = r"(?:nodes?|brokers?|controllers?) (\d+(?:(?:, | and |-)\d+)*)"
 THINGS = (
     r"(?:orders|customers|payments)-[\w.-]*\w|\d{20}[-\d]*\.(?:log|checkpoint)"
     r"|quorum-state|leader-epoch-checkpoint|\b[a-z]+(?:\.[a-z]+)+\b"
@@ -349,7 +349,9 @@ THINGS = (
 
 
 def numbers(text):
-    return {int(n) for n in re.findall(r"\d+", text)}
+    """The IDs in a list such as `1-3 and 5`."""
+    ranges = re.findall(r"(\d+)(?:-(\d+))?", text)
+    return {n for first, last in ranges for n in range(int(first), int(last or first) + 1)}
 
 
 def without_nodes(text):
