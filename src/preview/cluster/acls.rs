@@ -2,7 +2,7 @@
 //!
 //! Kafka: `AclControlManager` and `ResourcePatternFilter`.
 
-use super::Cluster;
+use super::{Cluster, stand_in_id};
 use crate::base::ids::Uuid;
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType};
@@ -66,7 +66,7 @@ impl Cluster<'_> {
         for resource in &acls.resources {
             self.count_objects(acls.entry_count_on(resource))?;
             for entry in acls.entries_on(resource) {
-                let id = self.new_id();
+                let id = acl_id(resource, &entry);
                 let by_name = self.acl_index().by_name(resource.kind, resource.pattern);
                 let entries = by_name.entry(Arc::clone(&resource.name)).or_default();
                 if entries.contains_key(&entry) {
@@ -129,6 +129,12 @@ impl Cluster<'_> {
         let Some(entries) = by_name.get_mut(name) else { return Vec::new() };
         acls.entries_on(resource).filter_map(|entry| entries.remove(&entry)).flatten().collect()
     }
+}
+
+fn acl_id(resource: &AclResource, (principal, host, operation, permission): &Entry) -> Uuid {
+    let AclResource { kind, name, pattern, .. } = resource;
+    let codes = format!("{} {} {} {}", kind.0, pattern.0, operation.0, permission.0);
+    stand_in_id(&format!("{codes}\0{name}\0{principal}\0{host}"))
 }
 
 /// The types and names of the patterns whose ACLs a removal is about.

@@ -22,6 +22,7 @@ use crate::model::access::{Credential, find_logins};
 use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
 use crate::model::nodes::possible_releases;
 use crate::record::RecordBuilder;
+use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, HashMap};
 
 /// One short command can stand for very many partitions or ACLs.
@@ -48,6 +49,17 @@ pub(super) fn rehearse(
     cluster.finish()
 }
 
+/// A stand-in for an ID that Kafka generates. As text, it begins with `preview-`.
+///
+/// It depends only on `content`, so an `--ignore` never approves another object after an edit.
+fn stand_in_id(content: &str) -> Uuid {
+    const PREFIX: [u8; 6] = [0xA6, 0xB7, 0xAF, 0x89, 0xEC, 0x3E];
+    let mut id = [0; 16];
+    id[..6].copy_from_slice(&PREFIX);
+    id[6..].copy_from_slice(&Sha256::digest(content.as_bytes())[..10]);
+    Uuid(id)
+}
+
 struct Cluster<'a> {
     first: &'a Image,
     files: &'a [ServerProperties],
@@ -63,7 +75,6 @@ struct Cluster<'a> {
 
     /// That of the current command.
     line: usize,
-    id_count: u64,
     object_count: usize,
 
     stand_ins: StandIns,
@@ -92,7 +103,6 @@ impl<'a> Cluster<'a> {
             acls: None,
             node_passwords: logins.map(|login| (login.credential(), None)).collect(),
             line: 0,
-            id_count: 0,
             object_count: 0,
             stand_ins: StandIns::default(),
             refusals: Vec::new(),
@@ -134,13 +144,6 @@ impl<'a> Cluster<'a> {
             PreviewError::new("it does not fit into a metadata record")
                 .with_help("Kafka stores at most 32,767 bytes of a name or a value")
         })
-    }
-
-    /// A stand-in for an ID that Kafka generates. It is printed as `preview-` and a number.
-    fn new_id(&mut self) -> Uuid {
-        const PREFIX: u128 = 0xA6B7_AF89_EC3E << 80;
-        self.id_count += 1;
-        Uuid((PREFIX | u128::from(self.id_count)).to_be_bytes())
     }
 
     /// Call this before working on that many partitions, topics or ACLs.

@@ -2,8 +2,8 @@
 //!
 //! Kafka: `ReplicationControlManager`.
 
-use super::Cluster;
 use super::topic_names::TopicNames;
+use super::{Cluster, stand_in_id};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted};
 use crate::diff::expect::Assignment;
@@ -118,7 +118,7 @@ impl Cluster<'_> {
             self.check_value(&resource, key, value)?;
         }
 
-        let id = self.new_id();
+        let id = stand_in_id(&format!("{name}\0{}", self.line));
         let placement = self.place_topic(id, &topic.layout)?;
         self.check_placement(&placement)?;
         self.stand_ins.topics.insert(id);

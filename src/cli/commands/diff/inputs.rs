@@ -507,8 +507,8 @@ impl<'a> DiffInputs<'a> {
         // In a copy that is compared with itself, only the given files can differ.
         let [first, second] =
             sides.map(|it| it.path.canonicalize().unwrap_or_else(|_| it.path.to_path_buf()));
-        let is_one_state =
-            args.paths.len() == 2 && first == second && args.from.is_none() && args.to.is_none();
+        let [start, end] = sides.map(|it| it.state.image().provenance().offset);
+        let is_one_state = args.paths.len() == 2 && first == second && start == end;
         Sources {
             nodes_without_earlier_file: if is_one_state {
                 self.before.nodes_without_copy.clone()

@@ -203,6 +203,19 @@ fn the_gate_decides_the_status() {
 }
 
 #[test]
+fn the_approval_of_a_new_acl_stays_with_that_acl() {
+    let cluster = Cluster::new();
+    let open =
+        |topic: &str| format!("kafka-acls --add --allow-principal 'User:*' --topic {topic}\n");
+    let document = cluster.json(open("pay-eu"), &[]);
+    let approval = ["--ignore", document["changes"][0]["object"].as_str().unwrap()];
+
+    let edited = cluster.json(open("ledger") + &open("pay-eu"), &approval);
+    let changes = summarize(&edited);
+    assert!(changes.len() == 1 && changes[0].contains("ledger"), "{changes:?}");
+}
+
+#[test]
 fn options_that_make_no_sense_for_a_preview_are_refused() {
     let cluster = Cluster::new();
     let second = arg(&cluster.path);
