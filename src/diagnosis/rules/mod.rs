@@ -195,15 +195,17 @@ mod tests {
     use super::framework::SummaryTemplate;
     use crate::base::problem::Code;
     use std::collections::BTreeSet;
-    use std::path::Path;
+    use std::path::{Path, PathBuf};
+
+    fn files_in(dir: &Path) -> Vec<PathBuf> {
+        let paths = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+        paths.flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
+    }
 
     #[test]
     fn every_rule_file_is_listed() {
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/diagnosis/rules");
-        let subjects = std::fs::read_dir(dir)
-            .unwrap()
-            .filter_map(|entry| entry.unwrap().path().read_dir().ok());
-        let files = subjects.flatten().map(|file| file.unwrap().path());
+        let files = files_in(&dir).into_iter().filter(|path| path.parent() != Some(&dir));
         let rules = files
             .filter(|path| std::fs::read_to_string(path).unwrap().contains("const RULE: Rule"));
         let found: BTreeSet<String> = rules
