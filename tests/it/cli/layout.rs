@@ -3,7 +3,7 @@
 
 use super::{arg, items, kraftlens, only_cluster, problems, run_json};
 use crate::recover::Drill;
-use crate::support::builder::{self, D1, D2, T, feature, partition, topic};
+use crate::support::builder::{self, T, feature, partition, topic};
 use crate::support::{case, member_paths, project, samples, subdirs, sweep, unpack};
 use itertools::Itertools as _;
 use kraftlens::Uuid;
@@ -202,14 +202,18 @@ fn five_leaders_are_named() {
 
 #[test]
 fn a_step_names_every_broker_that_it_acts_on() {
-    let ids = [1, 3, 5, 7, 9, 11];
-    let mut records = vec![feature("metadata.version", 23), topic("orders", T)];
-    records.extend(ids.iter().chain(&[100]).map(|&id| builder::broker(id, 0, 33, "a", &[])));
-    for (number, id) in (0..).zip(ids) {
-        let replicas = partition(T, number, &[100, id]).set("Directories", vec![D1, D2]);
-        records.push(replicas.set("Isr", vec![100]));
+    let log_dirs = |id: i32| [1, 2].map(|disk| Uuid([id as u8 * 2 + disk; 16]));
+    let broker = |id| builder::broker(id, 0, 33, "a", &[]).set("LogDirs", log_dirs(id).to_vec());
+    let mut records = vec![feature("metadata.version", 23), topic("orders", T), broker(100)];
+    for (number, id) in (0..).zip([1, 3, 5, 7, 9, 11]) {
+        let [sound, failed] = log_dirs(id);
+        let replicas = partition(T, number, &[100, id]).set("Isr", vec![100]);
         let change = record("BrokerRegistrationChangeRecord", 2).set("BrokerId", id);
-        records.push(change.set("BrokerEpoch", 10i64).set("LogDirs", vec![D1]));
+        records.extend([
+            broker(id),
+            replicas.set("Directories", vec![log_dirs(100)[0], failed]),
+            change.set("BrokerEpoch", 10i64).set("LogDirs", vec![sound]),
+        ]);
     }
     let temp = tempfile::tempdir().unwrap();
     builder::write(temp.path(), &records);
