@@ -3,13 +3,17 @@
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::Error;
+use crate::base::ids::Offset;
+use crate::base::text::{counted, join_and};
+use crate::diagnosis::{NotChecked, Unchecked};
 use crate::evidence::IdCollision;
 use crate::evidence::series::Catalog;
 use crate::history::{Contradiction, HistoryBounds};
 use crate::log::{Log, Moment};
 use crate::model::Kind;
 use crate::plan::Assessment;
-use std::path::PathBuf;
+use crate::source::Storage;
+use std::path::{Path, PathBuf};
 
 /// What keeps an answer from being trusted.
 #[derive(Debug, Default)]
@@ -70,6 +74,76 @@ pub(crate) fn of_left_out_copies(catalog: &Catalog) -> Vec<Caveat> {
     summaries.map(|summary| Caveat::remark(CaveatCode::NotRead, summary)).collect()
 }
 
+/// What happened in reading the input that a saved answer has to mention. It never changes a status.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum InputRemark<'a> {
+    /// Files beside those that were used, which may be the configs of a node too.
+    UnusedConfigs(&'a [&'a Path]),
+    ConfigOfNoNode(&'a Path),
+    DirWithoutConfig(&'a Path),
+    UnreadableConfig(&'a Error),
+    /// Why the evidence does not use some static configs.
+    RejectedConfigs(&'a str),
+    /// A file among the inputs, in place of which another was given.
+    ReplacedConfig(&'a Path),
+    /// What only some copies have of the configs of deleted topics.
+    LeftoverConfigs(&'a str),
+    /// A segment was passed by itself, and the next one is beside it.
+    LogContinuesAfter(Offset),
+}
+
+impl From<InputRemark<'_>> for Caveat {
+    fn from(remark: InputRemark<'_>) -> Self {
+        use CaveatCode::{MissingRecords, NotCompared, NotRead};
+        let (code, summary) = match remark {
+            InputRemark::UnusedConfigs(paths) => {
+                let names = join_and(paths.iter().map(|path| path.display()));
+                (NotRead, format!("ignored {names}; if a node uses such a file, pass it by name"))
+            }
+            InputRemark::ConfigOfNoNode(path) => {
+                (NotRead, format!("ignored {}: it has no node.id or process.roles", path.display()))
+            }
+            InputRemark::DirWithoutConfig(dir) => {
+                (NotRead, format!("there is no server.properties in {}", dir.display()))
+            }
+            InputRemark::UnreadableConfig(error) => (NotRead, format!("not read: {error}")),
+            InputRemark::RejectedConfigs(reason) => (NotRead, reason.to_owned()),
+            InputRemark::ReplacedConfig(path) => {
+                let path = path.display();
+                (NotCompared, format!("not compared: {path}, which --server-properties replaces"))
+            }
+            InputRemark::LeftoverConfigs(summary) => (NotCompared, summary.to_owned()),
+            InputRemark::LogContinuesAfter(last) => (
+                MissingRecords,
+                format!(
+                    "the log continues after offset {last}; for the latest state, pass the directory"
+                ),
+            ),
+        };
+        Self::remark(code, summary)
+    }
+}
+
+/// The entry under "Not checked" for the server logs that were `found` among the files, but are
+/// not among those that were `read`.
+pub(crate) fn of_server_logs(found: &[PathBuf], read: &[PathBuf]) -> Option<NotChecked> {
+    let read = Vec::from_iter(read.iter().map(|it| Storage::Disk.canonical(it)));
+    let mut paths = Vec::from_iter(found);
+    // A search finds a gzipped log as the only member of an archive.
+    paths.retain(|path| {
+        !path.ancestors().take(2).any(|it| read.contains(&Storage::Disk.canonical(it)))
+    });
+    let first = paths.iter().min_by_key(|path| (!path.ends_with("server.log"), *path))?;
+
+    let mut logs = first.display().to_string();
+    if paths.len() > 1 {
+        logs += &format!(" and {}", counted(paths.len() - 1, "other log", "other logs"));
+    }
+    let unpack = if Storage::Disk.is_file(first) { "" } else { "unpack it, and " };
+    let phrase = format!("{logs} ({unpack}use `audit --server-log`)");
+    Some(NotChecked::new(Unchecked::ServerLogs, phrase))
+}
+
 /// The clusters in some paths, each with its diagnosis and plan.
 #[derive(Debug)]
 pub(crate) struct AssessedClusters {
@@ -82,6 +156,13 @@ pub(crate) struct AssessedClusters {
 }
 
 impl AssessedClusters {
+    /// Lists the server logs under "Not checked", except those that were `read`.
+    pub(crate) fn add_unread_server_logs(&mut self, read: &[PathBuf]) {
+        if let Some(last) = self.clusters.last_mut() {
+            last.diagnosis.not_checked.extend(of_server_logs(&self.server_logs, read));
+        }
+    }
+
     /// `None` if a path could not be read. It is then tried again for each answer.
     pub(crate) fn try_clone(&self) -> Option<Self> {
         self.read_errors.is_empty().then(|| Self {

@@ -4,8 +4,8 @@ use super::exit_status::{CommandKind, Failure, usage_error};
 use super::flags::GlobalArgs;
 use super::kept_reading::KeptReading;
 use super::output::console::Console;
-use crate::answers::input::AssessedClusters;
-use crate::base::caveat::{Caveat, CaveatCode};
+use crate::answers::input::{AssessedClusters, InputRemark};
+use crate::base::caveat::Caveat;
 use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
@@ -206,8 +206,8 @@ impl Context {
     }
 
     /// Queues a note on the inputs that a saved answer has to carry too.
-    pub(crate) fn queue_remark(&self, code: CaveatCode, summary: String) {
-        self.notes.push_caveat(Caveat::remark(code, summary));
+    pub(crate) fn queue_remark(&self, remark: InputRemark<'_>) {
+        self.notes.push_caveat(remark.into());
     }
 
     /// Queues the caveats of an answer as notes for stderr.

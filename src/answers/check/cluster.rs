@@ -1,20 +1,21 @@
 //! What a check says about one cluster: its first lines, the problems that it lists, whether the
 //! steps belong to it, and what it has not checked.
 
-use super::opening::Opening;
+use super::opening::{self, Opening};
 use super::summary::ClusterSummary;
 use super::{Check, CheckAnswer, CheckCommand, CheckFindings, copies, describe_doubts, start};
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::caveat::Caveat;
 use crate::base::problem::Severity;
 use crate::base::text::to_sentence;
-use crate::diagnosis::{Cause, NotChecked, without_older_records};
+use crate::diagnosis::{Cause, NotChecked, describe_assumptions, without_older_records};
 use crate::plan::Assessment;
+use crate::predict::Verdict;
 
 /// The answer about one cluster. Each `usize` is an index into the causes of its diagnosis.
 #[derive(Debug, Default)]
 pub(crate) struct ClusterAnswer {
-    /// How the cluster is, whatever the command selects. `info` begins with it.
+    /// How the cluster is, whatever the command selects, after any other reason for the status.
     pub headline: Headline,
     /// The lines above its problems, unless they are the headline of the whole answer.
     pub opening: Headline,
@@ -39,6 +40,8 @@ pub(crate) struct ClusterAnswer {
     /// Which copy has all that the others have, as a sentence.
     pub copy_to_keep: Option<String>,
     pub not_checked: Vec<NotChecked>,
+    /// What the prediction of a start rests on, a clause each. Only a verbose answer has them.
+    pub assumptions: Vec<String>,
 }
 
 impl ClusterAnswer {
@@ -55,19 +58,21 @@ impl ClusterAnswer {
         answer.has_steps = answer.needs_steps(check, assessment);
         answer.first_backup = answer.describe_backup_before_start(assessment);
         answer.not_checked = find_not_checked(check, findings, assessment);
+        if check.is_verbose {
+            answer.assumptions = find_assumptions(assessment);
+        }
         // A copy that could not be read may be newer.
         if check.compares_copies(assessment) && !findings.has_read_error {
             answer.copy_to_keep = copies::describe_copy_to_keep(assessment);
         }
 
-        let summary = ClusterSummary::new(assessment, findings.has_unread_file).headline;
+        let summary = ClusterSummary::new(assessment).headline;
         answer.opening = match check.command {
             CheckCommand::Info => summary.clone(),
             _ => Opening { check, findings, judged, assessment, answer: &answer }.compose(),
         };
 
-        let doubts = judged.answer.doubtful_caveats().filter(|it| answer.caveats.contains(it));
-        answer.headline = describe_doubts(doubts);
+        answer.headline = answer.describe_what_outranks_summary(findings, judged);
         match findings.failed_server_log() {
             Some(log) if assessment.diagnosis.worst_severity().is_none() => {
                 answer.headline.push(&log.headline, Emphasis::Error);
@@ -75,6 +80,25 @@ impl ClusterAnswer {
             _ => answer.headline.append(summary),
         }
         answer
+    }
+
+    /// What the page begins with because it decides the status, although `info` does not ask it.
+    fn describe_what_outranks_summary(
+        &self,
+        findings: &CheckFindings<'_>,
+        judged: &CheckAnswer,
+    ) -> Headline {
+        let doubts = judged.answer.doubtful_caveats().filter(|it| self.caveats.contains(it));
+        let mut lines = describe_doubts(doubts);
+        if let Some(reason) = &judged.doubt_about_start {
+            let line = format!("Cannot tell whether a start is safe, because {reason}.");
+            lines.push(line, Emphasis::Warning);
+        }
+        // Among several clusters, the older copies may be those of another one.
+        if findings.clusters.len() == 1 {
+            lines.append(opening::of_older_copies(findings));
+        }
+        lines
     }
 
     fn select(check: &Check<'_>, findings: &CheckFindings<'_>, assessment: &Assessment) -> Self {
@@ -162,6 +186,19 @@ impl ClusterAnswer {
         }
         Some(to_sentence(&backup.fix.text()))
     }
+}
+
+fn find_assumptions(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<String> {
+    let mut clauses = Vec::new();
+    for clause in describe_assumptions(cluster, &diagnosis.outcome) {
+        clauses.push(format!("this answer assumes that {clause}"));
+    }
+    // The problems and "Not checked" already say why a simulation without loss is not enough.
+    if let Verdict::Unknown(unknown) = diagnosis.simulated {
+        let (_, reason) = unknown.code_and_clause();
+        clauses.push(format!("it is unknown whether a start is safe, because {reason}"));
+    }
+    clauses
 }
 
 fn find_not_checked(

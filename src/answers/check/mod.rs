@@ -20,7 +20,10 @@ pub(crate) use blind_spot::BlindSpot;
 pub(crate) use cluster::ClusterAnswer;
 pub(crate) use cluster_names::{cluster_label, describe_id_collisions};
 pub(crate) use copies::{copy_to_keep, describe_agreement};
-pub(crate) use summary::{ClusterSummary, Standing};
+pub(crate) use summary::advice::{
+    Advice, AdvisedSteps, ShownFix, bootstrap_metadata_version, shown_fixes,
+};
+pub(crate) use summary::{ClusterSummary, Standing, limits_of_headline, summarize_clusters};
 
 use super::dead_node;
 use crate::base::answer::{Answer, Conclusion, Doubt, Emphasis, Headline};
@@ -268,7 +271,7 @@ impl Check<'_> {
             judged.clusters.push(cluster);
         }
         judged.about_paths = match findings.clusters {
-            all @ [_, _, ..] if self.command == CheckCommand::Info => summary::of_clusters(all),
+            all @ [_, _, ..] if self.command == CheckCommand::Info => summarize_clusters(all),
             _ => opening::of_paths(findings),
         };
         judged.with_leading_part(findings)

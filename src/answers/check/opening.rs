@@ -156,18 +156,23 @@ fn describe_intact_files(Assessment { cluster, diagnosis, .. }: &Assessment) -> 
 /// What concerns no single cluster: lone config files, older copies, or several clusters.
 pub(super) fn of_paths(findings: &CheckFindings<'_>) -> Headline {
     let mut lines = findings.config_files.map(of_config_files).unwrap_or_default();
+    lines.append(of_older_copies(findings));
+    if let count @ 2.. = findings.clusters.len() {
+        lines.push(format!("These paths hold {count} different clusters."), Emphasis::Warning);
+        let notes = describe_id_collisions(findings.clusters, findings.id_collisions);
+        lines.push_all(notes, Emphasis::Plain);
+    }
+    lines
+}
 
+/// It has no lines unless something is wrong with them.
+pub(super) fn of_older_copies(findings: &CheckFindings<'_>) -> Headline {
+    let mut lines = Headline::default();
     let problems = findings.receipts.iter().filter_map(|receipt| receipt.problem.clone());
     lines.push_all(problems, Emphasis::Error);
     if let count @ 1.. = findings.count_damaged_older_copies() {
         let subject = counted(count, "older copy is", "older copies are");
         lines.push(format!("{subject} damaged or not part of this history."), Emphasis::Error);
-    }
-
-    if let count @ 2.. = findings.clusters.len() {
-        lines.push(format!("These paths hold {count} different clusters."), Emphasis::Warning);
-        let notes = describe_id_collisions(findings.clusters, findings.id_collisions);
-        lines.push_all(notes, Emphasis::Plain);
     }
     lines
 }

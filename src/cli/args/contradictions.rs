@@ -1,7 +1,7 @@
 //! Puts what contradicts an answer into that answer: into its first lines and its exit status.
 
-use crate::answers::input::{self, InputDoubts};
-use crate::base::caveat::{Caveat, CaveatCode};
+use crate::answers::input::{self, InputDoubts, InputRemark};
+use crate::base::caveat::Caveat;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::CommandKind;
 use crate::history::{Contradiction, Gap, HistoryBounds};
@@ -88,7 +88,7 @@ impl Context {
         if selects(Kind::Config)
             && let Some(summary) = catalog.describe_leftover_configs(log)
         {
-            self.queue_remark(CaveatCode::NotCompared, summary);
+            self.queue_remark(InputRemark::LeftoverConfigs(&summary));
         }
 
         InputDoubts::new(found, &unread, log, period, selects)

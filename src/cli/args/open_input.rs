@@ -1,7 +1,7 @@
 //! Opens PATH for commands that need a single state, as the flags and the request say.
 
 use super::contradictions::StateCaveats;
-use crate::base::caveat::CaveatCode;
+use crate::answers::input::InputRemark;
 use crate::base::error::Result;
 use crate::base::problem::Defects;
 use crate::cli::context::{Context, InputRequest};
@@ -42,13 +42,7 @@ impl Context {
         let Some((last, end)) = log.segments().last().zip(log.segments_end()) else { return };
         let next = last.path.with_file_name(segment_name(end));
         if log.dir().is_none() && *next != *last.path && log.storage().is_file(&next) {
-            self.queue_remark(
-                CaveatCode::MissingRecords,
-                format!(
-                    "the log continues after offset {}; for the latest state, pass the directory",
-                    end.plus(-1)
-                ),
-            );
+            self.queue_remark(InputRemark::LogContinuesAfter(end.plus(-1)));
         }
     }
 

@@ -1,8 +1,7 @@
 //! Flags for facts that are not in the metadata log.
 
-use crate::base::caveat::CaveatCode;
+use crate::answers::input::InputRemark;
 use crate::base::error::{Error, Result};
-use crate::base::text::join_and;
 use crate::cli::context::{Context, InputRequest};
 use crate::evidence::{
     add_section, collect, combine_configs, has_node_configs, load_described_configs,
@@ -281,15 +280,11 @@ impl Context {
             if seen.insert(storage.canonical(path))
                 && ServerProperties::load(storage, path).ok().is_none_or(|it| it.may_be_of_node())
             {
-                unused.push(path.display());
+                unused.push(path.as_path());
             }
         }
         if !unused.is_empty() && !used.is_empty() {
-            let names = join_and(unused);
-            self.queue_remark(
-                CaveatCode::NotRead,
-                format!("ignored {names}; if a node uses such a file, pass it by name"),
-            );
+            self.queue_remark(InputRemark::UnusedConfigs(&unused));
         }
     }
 
@@ -305,11 +300,7 @@ impl Context {
             if configs.iter().all(ServerProperties::names_a_node) {
                 files.extend(configs);
             } else {
-                let path = path.display();
-                self.queue_remark(
-                    CaveatCode::NotRead,
-                    format!("ignored {path}: it has no node.id or process.roles"),
-                );
+                self.queue_remark(InputRemark::ConfigOfNoNode(&path));
             }
         }
 
@@ -360,8 +351,7 @@ impl Context {
                 let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
                 return Err(Error::io(error, &dir));
             }
-            let summary = format!("there is no server.properties in {}", dir.display());
-            self.queue_remark(CaveatCode::NotRead, summary);
+            self.queue_remark(InputRemark::DirWithoutConfig(&dir));
         }
         Ok(())
     }
@@ -478,7 +468,7 @@ impl Context {
     /// Says why static configs are not used.
     pub(crate) fn note_configs(&self, notes: &[String]) {
         for note in notes {
-            self.queue_remark(CaveatCode::NotRead, note.clone());
+            self.queue_remark(InputRemark::RejectedConfigs(note));
         }
     }
 
@@ -527,7 +517,7 @@ impl Context {
         self.note_configs(&evidence.config_notes);
         for error in &evidence.read_errors {
             if error.location().file.as_deref().is_some_and(may_be_config) {
-                self.queue_remark(CaveatCode::NotRead, format!("not read: {error}"));
+                self.queue_remark(InputRemark::UnreadableConfig(error));
             }
         }
 

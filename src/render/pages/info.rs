@@ -1,33 +1,27 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
 use super::plan::{
-    BACKUP_NOTE, asks_for_backup, first_step_rows, help_rows, loss_on_start_rows, shown_fixes,
-    step_rows,
+    BACKUP_NOTE, asks_for_backup, first_step_rows, help_rows, loss_on_start_rows, step_rows,
 };
 use super::problem::evidence_below_headline;
 use crate::answers::check::{
-    ClusterAnswer, cluster_label, describe_agreement, describe_id_collisions,
+    Advice, AdvisedSteps, ClusterAnswer, cluster_label, describe_id_collisions, limits_of_headline,
 };
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{
-    Detail, HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence,
-};
-use crate::diagnosis::{Diagnosis, NotChecked, Situation, Unchecked};
+use crate::base::text::{Detail, HumanDuration, HumanTime, Thousands, counted, join_and};
+use crate::diagnosis::{Diagnosis, NotChecked, Situation};
 use crate::evidence::{Cluster, IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
-use crate::history::shutdown::StopKind;
-use crate::image::{Image, State};
+use crate::image::Image;
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::log::{Log, has_metadata_dir_name};
-use crate::plan::{Assessment, Condition, InstructionOptions};
+use crate::plan::{Assessment, InstructionOptions};
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// The most lines of `info` in a pipe.
 const MAX_LINES: usize = 15;
@@ -81,14 +75,15 @@ struct Summary {
 impl Summary {
     fn new(assessment: &Assessment, mut notes: Vec<Row>, detail: Detail) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
-        let Advice { line, steps, first_step, has_backup } = find_advice(assessment, detail);
+        let advice = Advice::new(assessment, detail);
+        let StepRows { steps, first_step, has_backup } = lay_out_steps(assessment, &advice, detail);
 
         notes.truncate(2);
         if let Some(note) = cluster.best_node().log.damage_handling_note() {
             notes.push(Row::new("Note", note).with_tone(Tone::Warning));
         }
         Self {
-            advice: line,
+            advice: advice.line,
             evidence: match diagnosis.actionable_causes().next() {
                 Some(worst) => evidence_below_headline(worst, &diagnosis.impact_of(worst)),
                 None => Vec::new(),
@@ -303,11 +298,9 @@ fn other_problem_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec
     rows
 }
 
-/// What `info` says to do.
-struct Advice {
-    /// It stands below the headline.
-    line: Option<String>,
-    /// The steps that are not in that line.
+/// The steps that are not in the line of advice.
+#[derive(Default)]
+struct StepRows {
     steps: Vec<Row>,
     /// The first step, unless the line has it, and where to find the others.
     first_step: Vec<Row>,
@@ -320,115 +313,27 @@ fn with_pointer_to_rest(mut rows: Vec<Row>) -> Vec<Row> {
     rows
 }
 
-fn find_advice(assessment: &Assessment, detail: Detail) -> Advice {
-    let Assessment { diagnosis, plan, .. } = assessment;
-    if diagnosis.worst_severity().is_none() {
-        let line = describe_what_happens_next(assessment);
-        return Advice { line, steps: Vec::new(), first_step: Vec::new(), has_backup: false };
-    }
-    if !plan.has_only_advice_steps() {
-        // Without the fixes for the other errors on the nodes, the steps would lead to a start that
-        // fails.
-        let is_shown = |index: usize| index == 0 || diagnosis.causes[index].is_error_on_disk();
-        let options = InstructionOptions { detail, ..InstructionOptions::brief(&is_shown) };
-        return Advice {
-            line: assessment.plan_summary(),
-            steps: step_rows(assessment, options),
-            first_step: with_pointer_to_rest(first_step_rows(assessment, options)),
-            has_backup: asks_for_backup(assessment, options),
-        };
-    }
-
-    let mut fixes = shown_fixes(assessment, 0, false);
-    let mut sentences = Vec::new();
-    for (fix, condition) in &fixes {
-        if fix.command_to_run().is_some()
-            || condition.is_some()
-            || assessment.is_guarded_fix(0, fix)
-        {
-            break;
-        }
-        sentences.push(to_sentence(&fix.shorten(fix.text(), detail)));
-    }
-
-    let mut other_fixes = fixes.split_off(sentences.len());
-    if !sentences.is_empty() {
-        // Dangerous steps are left to `audit`, where the evidence stands above them.
-        other_fixes.retain(|(_, condition)| {
-            !matches!(condition, Some(Condition::Dangerous { .. } | Condition::LossAccepted))
-        });
-    }
-    let first_fix = if sentences.is_empty() { other_fixes.first().cloned() } else { None };
-    Advice {
-        first_step: with_pointer_to_rest(help_rows(assessment, 0, first_fix, detail)),
-        line: (!sentences.is_empty()).then(|| sentences.join(" ")),
-        has_backup: fixes.iter().chain(&other_fixes).any(|(fix, _)| fix.asks_for_backup()),
-        steps: help_rows(assessment, 0, other_fixes, detail),
-    }
-}
-
-/// What happens next in a cluster without problems.
-fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
-    let Assessment { cluster, diagnosis, plan } = assessment;
-    if diagnosis.broken_by.is_some() {
-        return None;
-    }
-    if let Some(precaution) = diagnosis.describe_precaution() {
-        return Some(precaution);
-    }
-    if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
-        let start = if plan.steps.len() == 1 { assessment.next_step() } else { None };
-        let agreement = describe_agreement(cluster);
-        return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
-    }
-    match diagnosis.situation {
-        Situation::NeverStarted | Situation::AwaitingLeader | Situation::BootstrapFileOnly => {
-            let state = cluster.best_node().state();
-            let mut records = vec![format!(
-                "metadata.version {}",
-                metadata_version_name(bootstrap_metadata_version(state)?)
-            )];
-            let bootstrap =
-                state.image().log().open_bootstrap().map(|log| State::read(Arc::new(log)));
-            let credentials = [Some(state), bootstrap.as_ref()]
-                .into_iter()
-                .flatten()
-                .flat_map(|state| state.image().scram().keys());
-            let users: BTreeSet<String> =
-                credentials.map(|(_, user)| format!("the SCRAM user {user}")).collect();
-            records.extend(users);
-            if state.image().quorum().voters().is_some() {
-                records.push(format!("the {}", join_with_noun("voter", &cluster.voters().ids)));
-                return Some(format!("The first leader will write {}.", join_and(&records)));
+fn lay_out_steps(assessment: &Assessment, advice: &Advice<'_>, detail: Detail) -> StepRows {
+    match &advice.steps {
+        AdvisedSteps::None => StepRows::default(),
+        AdvisedSteps::Plan { causes } => {
+            let is_shown = |index: usize| causes.contains(&index);
+            let options = InstructionOptions { detail, ..InstructionOptions::brief(&is_shown) };
+            StepRows {
+                steps: step_rows(assessment, options),
+                first_step: with_pointer_to_rest(first_step_rows(assessment, options)),
+                has_backup: asks_for_backup(assessment, options),
             }
-            Some(format!(
-                "In a new cluster, the first leader will write {}. In an existing one, this \
-                 node will fetch the log from the leader.",
-                join_and(&records)
-            ))
         }
-        Situation::Stopped { how: StopKind::Unfinished, .. } => {
-            Some("Kafka will recover its logs on startup.".to_owned())
+        AdvisedSteps::Fixes { fixes, has_backup } => {
+            let first_fix = if advice.line.is_none() { fixes.first().cloned() } else { None };
+            StepRows {
+                steps: help_rows(assessment, 0, fixes.iter().cloned(), detail),
+                first_step: with_pointer_to_rest(help_rows(assessment, 0, first_fix, detail)),
+                has_backup: *has_backup,
+            }
         }
-        Situation::Stopped { how: StopKind::Clean, .. }
-            if diagnosis.no_problem_caveat().is_none() && diagnosis.outcome.is_intact() =>
-        {
-            let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
-                0 => return None,
-                1 => "the only partition will get its leader".to_owned(),
-                2 => "both partitions will get their leaders".to_owned(),
-                all => format!("all {} partitions will get their leaders", Thousands(all as u64)),
-            };
-            Some(format!("When the brokers start, {partitions_text} back."))
-        }
-        _ => None,
     }
-}
-
-/// The metadata.version that formatting chose, for a state without records.
-pub(crate) fn bootstrap_metadata_version(state: &State) -> Option<i16> {
-    let level = |state: &State| state.image().features().metadata_version().map(|(level, _)| level);
-    level(state).or_else(|| level(&State::read(Arc::new(state.image().log().open_bootstrap()?))))
 }
 
 /// Whose files these are, and what is in them.
@@ -510,17 +415,13 @@ fn ranked_cluster_rows(
         rows.extend(operation_rows(diagnosis).into_iter().map(|row| (Priority::Medium, row)));
     }
 
-    // An error stands whatever else was not checked, but an all-clear does not.
-    if diagnosis.worst_severity() < Some(Severity::Error) && !diagnosis.not_checked.is_empty() {
-        let text = diagnosis.not_checked.iter().map(|entry| entry.text(detail)).join(", ");
-        rows.push((Priority::High, Row::new("Not checked", text)));
-    } else {
-        // A server log may show what led to the error.
-        for entry in &diagnosis.not_checked {
-            if entry.kind == Unchecked::ServerLogs {
-                rows.push((Priority::Essential, Row::new("Not checked", entry.phrase())));
-            }
-        }
+    let limits = limits_of_headline(diagnosis);
+    if !limits.is_empty() {
+        // Beside an error, only what may explain it is left.
+        let is_error = diagnosis.worst_severity() == Some(Severity::Error);
+        let priority = if is_error { Priority::Essential } else { Priority::High };
+        let text = limits.iter().map(|entry| entry.text(detail)).join(", ");
+        rows.push((priority, Row::new("Not checked", text)));
     }
     rows
 }

@@ -1,6 +1,6 @@
 //! What `info -v` adds: each node's files, and what the state holds.
 
-use super::info::bootstrap_metadata_version;
+use crate::answers::check::bootstrap_metadata_version;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::sort::sorted_by_key;

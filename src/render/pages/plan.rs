@@ -1,5 +1,6 @@
 //! A plan as people read it: what it loses, then its steps.
 
+use crate::answers::check::{ShownFix, shown_fixes};
 use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{Detail, capitalize};
 use crate::diagnosis::Scope;
@@ -222,9 +223,6 @@ pub(super) fn original_files_row() -> Row {
     ))
 }
 
-/// One of the fixes of a cause, and its condition.
-pub(super) type Advice<'a> = (&'a Fix, Option<Condition>);
-
 /// The advice for one cause on a page that has no `-v`.
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let mut rows = fix_note_rows(assessment, cause_index);
@@ -238,24 +236,6 @@ pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> 
 pub(super) fn fix_note_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let notes = assessment.fixes_for_cause(cause_index).filter_map(|(fix, _)| fix.as_note());
     notes.map(|note| Row::note(&note)).collect()
-}
-
-/// The fixes of one cause that get a `help:` row.
-pub(super) fn shown_fixes(
-    assessment: &Assessment,
-    cause_index: usize,
-    is_verbose: bool,
-) -> Vec<Advice<'_>> {
-    let mut shown: Vec<Advice<'_>> = Vec::new();
-    for (fix, condition) in assessment.fixes_for_cause(cause_index) {
-        if fix.as_note().is_some() {
-            // A backup that is only for this fix is left out with it.
-            shown.pop_if(|(last, if_last)| last.is_precaution() && *if_last == condition);
-        } else if is_verbose || !condition.as_ref().is_some_and(Condition::is_last_resort) {
-            shown.push((fix, condition));
-        }
-    }
-    shown
 }
 
 /// Says where the ways to give up messages are, if the cause has any.
@@ -272,7 +252,7 @@ pub(super) fn last_resort_row(assessment: &Assessment, cause_index: usize) -> Op
 pub(super) fn help_rows<'a>(
     assessment: &Assessment,
     cause_index: usize,
-    fixes: impl IntoIterator<Item = Advice<'a>>,
+    fixes: impl IntoIterator<Item = ShownFix<'a>>,
     detail: Detail,
 ) -> Vec<Row> {
     let mut guard = Some(original_files_row());
@@ -290,7 +270,7 @@ pub(super) fn help_rows<'a>(
 pub(super) fn describe_advice(
     assessment: &Assessment,
     cause_index: usize,
-    (fix, condition): &Advice<'_>,
+    (fix, condition): &ShownFix<'_>,
     detail: Detail,
 ) -> ShownStep {
     let cause = assessment.diagnosis.causes.get(cause_index);

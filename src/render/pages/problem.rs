@@ -1,9 +1,10 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
 use super::plan::{
-    Advice, ShownStep, describe_advice, fix_note_rows, help_rows, last_resort_row, lay_out_help,
-    loss_on_start_rows, loss_rows, original_files_row, shown_fixes,
+    ShownStep, describe_advice, fix_note_rows, help_rows, last_resort_row, lay_out_help,
+    loss_on_start_rows, loss_rows, original_files_row,
 };
+use crate::answers::check::{ShownFix, shown_fixes};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
@@ -286,7 +287,7 @@ impl Assessment {
 
 /// Whether this is a precaution that a later problem need not repeat. A start keeps all of its own
 /// but the backup for the partitions in danger.
-fn may_be_said_once(assessment: &Assessment, (fix, _): &Advice<'_>, has_start: bool) -> bool {
+fn may_be_said_once(assessment: &Assessment, (fix, _): &ShownFix<'_>, has_start: bool) -> bool {
     let is_for_all = assessment.plan.backup.as_ref().is_some_and(|it| it.action == fix.action);
     fix.is_precaution() && (!has_start || is_for_all)
 }

@@ -20,6 +20,7 @@ use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked};
 use crate::answers::check::{ClusterSummary, Standing};
 use crate::answers::stopped_cluster::stopped_cluster_note;
+use crate::base::answer::Headline;
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::side_by_side::side_by_side;
@@ -62,6 +63,8 @@ const SECTION_TITLES: [&str; 7] = [
 
 /// Everything that a report shows.
 pub(crate) struct Report<'a> {
+    /// About all clusters together.
+    pub(crate) headline: Headline,
     pub(crate) clusters: Vec<ClusterReport<'a>>,
     /// What the clusters have to do with each other.
     pub(crate) id_collision_notes: Vec<String>,
@@ -142,7 +145,11 @@ impl Report<'_> {
             } }
         });
         html! {
-            header { p.kicker { "Metadata report" } h1 { (title) } }
+            header {
+                p.kicker { "Metadata report" }
+                h1 { (title) }
+                p { (prose_to_html(&self.headline.text())) }
+            }
             (table(&["Cluster", "ID", "Verdict"], rows))
             @for note in &self.id_collision_notes { p.notice { (prose_to_html(note)) } }
         }

@@ -5,6 +5,7 @@ use super::context::Context;
 use crate::answers::check::open_outages::OpenOutages;
 use crate::answers::check::{ClusterSummary, Standing};
 use crate::answers::dead_node::find_doubt;
+use crate::answers::input::of_server_logs;
 use crate::answers::maintenance::StepBasis;
 use crate::answers::maintenance::outage::judge_stops;
 use crate::base::problem::{Problems, Severity, Subjects};
@@ -22,6 +23,7 @@ use crate::render::{
 };
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -29,6 +31,7 @@ use std::sync::Arc;
 const MAX_MARKED_SUBJECTS: usize = 10_000;
 /// The most subjects in the details of a problem. A link there lists all of them.
 const MAX_SUBJECTS_IN_DETAILS: usize = 100;
+const BEFORE_SHUTDOWN_HINT: &str = "Press L to see the cluster before the shutdown.";
 
 /// The diagnosis of the state on the screen. Texts are raw.
 #[derive(Debug, Default)]
@@ -39,6 +42,7 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) status: Status,
     /// The verdict's `Do not start node 1.`, if it has that.
     pub(crate) start_warning: Option<String>,
+    /// What to do first, and then the limits of the verdict.
     pub(crate) next_step: String,
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
@@ -83,16 +87,19 @@ impl DiagnosisSummary {
 
         let mut options = DiagnoseOptions::default();
         options.audit_options.max_listed_objects = MAX_MARKED_SUBJECTS;
-        let assessment = assess_moment(options, ctx, progress)?;
+        let mut assessment = assess_moment(options, ctx, progress)?;
+        if ctx.log_position.is_end {
+            assessment.diagnosis.not_checked.extend(of_server_logs(&ctx.input.server_logs, &[]));
+        }
         let summary =
             ClusterSummary::beside_state(&assessment, &ctx.state, !ctx.log_position.is_end);
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_checked = describe_not_checked(&summary.not_checked, Detail::Overview);
-        let hints = is_cluster_stopped
-            .then(|| "Press L to see the cluster before the shutdown.".to_owned())
-            .into_iter()
-            .chain(not_checked);
+        let mut next_step = assessment.describe_first_steps();
+        if is_cluster_stopped {
+            next_step.get_or_insert_with(|| BEFORE_SHUTDOWN_HINT.to_owned());
+        }
+        let limits = describe_not_checked(&summary.limits, Detail::Overview);
         let premises = Premises::new(&assessment, &ctx.input.server_properties);
         let operations = assessment.diagnosis.operations_in_progress();
         let causes = assessment.diagnosis.causes.iter().enumerate();
@@ -112,10 +119,8 @@ impl DiagnosisSummary {
             verdict: summary.headline.text(),
             status: status_of(summary.standing),
             start_warning: assessment.verdict_warning(),
-            next_step: assessment
-                .describe_first_steps()
-                .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
-            problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
+            next_step: next_step.into_iter().chain(limits).join(" "),
+            problems: causes.map(|cause| summarize_cause(&assessment, &summary, cause)).collect(),
             operations: operations.iter().map(|operation| operation.describe()).collect(),
             is_cluster_stopped,
             stop_predictions: Some(StopPredictions::new(premises)),
@@ -284,7 +289,11 @@ fn add_plan(assessment: &Assessment, page: &mut Page) {
     page.rows(step_rows(assessment, InstructionOptions::brief(&|_| true)));
 }
 
-fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
+fn summarize_cause(
+    assessment: &Assessment,
+    summary: &ClusterSummary,
+    (index, cause): (usize, &Cause),
+) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let problem = &cause.problem;
     let title = cause.standalone_title(cluster);
@@ -324,6 +333,13 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     }
     details.blank_line();
     details.rows(others);
+    // The banner leaves these out beside an error. They end its page, as in `audit`.
+    if problem.severity == Severity::Error
+        && let Some(text) = describe_not_checked(&summary.not_checked, Detail::Overview)
+    {
+        details.blank_line();
+        details.line(text, Tone::Dim);
+    }
     ProblemSummary {
         severity: problem.severity,
         code: problem.code.as_str(),

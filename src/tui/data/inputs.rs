@@ -59,6 +59,8 @@ pub(crate) struct Inputs {
     pub(crate) copies_if_several: Vec<LogCopy>,
     /// The `server.properties` files that were given or found beside the nodes.
     pub(crate) server_properties: Vec<ServerProperties>,
+    /// The server logs among the files, which the browser does not read.
+    pub(crate) server_logs: Vec<PathBuf>,
     pub(crate) options: ReadOptions,
     /// Whether Kafka was running on the copy when it was opened.
     pub(crate) is_running: bool,
@@ -172,6 +174,7 @@ impl Inputs {
         if copies.len() == 1 {
             copies.clear();
         }
+        let server_logs = std::mem::take(&mut evidence.server_logs);
         let cluster = find_cluster(evidence, &point.state);
         // A given file also counts if its broker's directories are not here.
         let given = ServerProperties::only_files(&options.server_properties);
@@ -188,6 +191,7 @@ impl Inputs {
                 paths,
                 copies_if_several: copies,
                 server_properties,
+                server_logs,
                 options,
                 is_running,
                 log_end,

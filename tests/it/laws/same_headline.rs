@@ -3,7 +3,7 @@
 use super::operator::text;
 use super::{Verdict, check_law, disasters_where, has_files};
 use crate::cli::{arg, items, kraftlens, only_cluster};
-use crate::support::project;
+use crate::support::{case, samples};
 use kraftlens::internal::tui::HeadlessApp;
 use regex::Regex;
 use serde_json::Value;
@@ -19,13 +19,66 @@ fn all_formats_agree_on_disasters() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn all_formats_agree_on_damaged_files() {
-    check_formats(&project().join("sample-snapshots/broken")).unwrap();
+    check_formats(&samples().join("broken")).unwrap();
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn all_formats_mention_a_server_log() {
+    let formats = Formats::read(&case("brokers/copied-node-id"));
+    assert!(doubts(&formats.info_json[0]).any(|it| it.contains("--server-log")));
+    formats.check().unwrap();
+}
+
+#[test]
+fn law_notices_a_change_in_any_format() {
+    // It has a warning, and so both a step and limits.
+    let formats = Formats::read(&samples().join("after.checkpoint"));
+    formats.check().unwrap();
+
+    let pages: [fn(&mut Formats) -> &mut String; 4] =
+        [|it| &mut it.info, |it| &mut it.audit, |it| &mut it.report, |it| &mut it.screens[0]];
+    for (index, page) in pages.into_iter().enumerate() {
+        let answer = if index == 1 { "Found 2 warnings" } else { "is decommissioned but" };
+        for words in [answer, "partition data"] {
+            let mut changed = formats.clone();
+            *page(&mut changed) = page(&mut changed).replace(words, "something else");
+            assert!(changed.check().is_err(), "page {index} may lack: {words}");
+        }
+    }
+}
+
+#[test]
+fn several_clusters_get_no_all_clear_if_one_is_in_doubt() {
+    let healthy = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let log = samples().join("aged/kept/__cluster_metadata-0");
+    let segment = log.join("00000000000000000679.log");
+
+    let headline = "1 of 2 clusters could not be confirmed as healthy.";
+    let page = kraftlens(["info", arg(&healthy), arg(&segment)]).out;
+    assert!(page.starts_with(headline), "{page}");
+    let report = kraftlens(["report", arg(&healthy), arg(&segment), "--out", "-"]).out;
+    assert!(report.contains(headline));
+
+    let page = kraftlens(["info", arg(&healthy), arg(&log)]).out;
+    assert!(page.starts_with("No problems found in these 2 clusters."), "{page}");
+}
+
+#[test]
+fn headline_of_json_says_that_a_required_start_is_not_proven() {
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let args = ["verify", arg(&path), "--require-safe-start"];
+    let doubt = "Cannot tell whether a start is safe, because that depends on voters";
+    assert!(kraftlens(args).out.starts_with(doubt));
+    assert!(text(&only_cluster(&args)["headline"]).starts_with(doubt));
+    assert!(text(&only_cluster(&args[..2])["headline"]).starts_with("No problems found."));
 }
 
 #[test]
 fn all_formats_begin_with_unknown_records() {
-    let path = project().join("tests/data/cases/records/one-unknown-record/unknown-type");
+    let path = case("records/one-unknown-record/unknown-type");
     check_formats(&path).unwrap();
 
     let cluster = only_cluster(&["audit", arg(&path)]);
@@ -34,7 +87,7 @@ fn all_formats_begin_with_unknown_records() {
 
 #[test]
 fn headline_of_json_has_the_doubt_that_the_text_begins_with() {
-    let path = project().join("sample-snapshots/transactions");
+    let path = samples().join("transactions");
     let args = ["audit", arg(&path), "--only", "static-config-drift"];
     let page = kraftlens(args).out;
     let first_line = page.lines().next().unwrap();
@@ -47,58 +100,134 @@ fn headline_of_json_has_the_doubt_that_the_text_begins_with() {
 }
 
 fn check_formats(path: &Path) -> Verdict {
-    let clusters = read_clusters("info", path);
-    let page = squeeze(&kraftlens(["info", arg(path), "-v"]).out);
-    let report = squeeze(&html_to_text(&kraftlens(["report", arg(path), "--out", "-"]).out));
-    let audit = squeeze(&kraftlens(["audit", arg(path), "-v"]).out);
-    let audited = read_clusters("audit", path);
-    require!(clusters.len() == audited.len(), "`info` and `audit` find different clusters");
+    Formats::read(path).check()
+}
 
-    for (cluster, audited) in clusters.iter().zip(&audited) {
-        for key in ["headline", "notSeen", "caveats", "damage"] {
-            require!(cluster[key] == audited[key], "`info` and `audit` differ in {key}");
+/// What each format says about the same files.
+#[derive(Clone)]
+struct Formats {
+    info_json: Vec<Value>,
+    audit_json: Vec<Value>,
+    verify_json: Vec<Value>,
+    info: String,
+    audit: String,
+    verify: String,
+    report: String,
+    /// The browser's overview, and the details of its first problem. Empty if it does not open.
+    screens: Vec<String>,
+}
+
+impl Formats {
+    fn read(path: &Path) -> Self {
+        let mut screens = Vec::new();
+        if let Ok(mut browser) = HeadlessApp::open_inline(path) {
+            screens.push(browser.resize(900, 150).wait_for_screen());
+            screens.push(browser.press("<Enter>").wait_for_screen());
         }
-
-        let headline = text(&cluster["headline"]);
-        require!(page.contains(&squeeze(headline)), "`info` lacks: {headline}");
-        require!(report.contains(&squeeze(headline)), "the report lacks: {headline}");
-        for doubt in doubts(cluster) {
-            require!(audit.contains(&squeeze(doubt)), "`audit` lacks: {doubt}");
-            require!(report.contains(&squeeze(subject_of(doubt))), "the report lacks: {doubt}");
+        Self {
+            info_json: read_clusters("info", path),
+            audit_json: read_clusters("audit", path),
+            verify_json: read_clusters("verify", path),
+            info: kraftlens(["info", arg(path), "-v"]).out,
+            audit: kraftlens(["audit", arg(path), "-v"]).out,
+            verify: kraftlens(["verify", arg(path)]).out,
+            report: html_to_text(&kraftlens(["report", arg(path), "--out", "-"]).out),
+            screens,
         }
     }
 
-    // The browser opens one cluster.
-    if let [cluster] = clusters.as_slice() {
+    fn check(&self) -> Verdict {
+        let clusters = &self.info_json;
+        require!(clusters.len() == self.audit_json.len(), "`audit` finds other clusters");
+        for (cluster, audited) in clusters.iter().zip(&self.audit_json) {
+            for key in ["headline", "notSeen", "caveats", "damage"] {
+                require!(cluster[key] == audited[key], "`info` and `audit` differ in {key}");
+            }
+            self.check_pages(cluster)?;
+        }
+
+        // The browser opens one cluster, and only a page about one begins with its answer.
+        let ([cluster], [verified]) = (clusters.as_slice(), self.verify_json.as_slice()) else {
+            let first_line = self.info.lines().next().unwrap_or_default();
+            require!(has(&self.report, first_line), "the report lacks: {first_line}");
+            return Ok(());
+        };
         let headline = squeeze(text(&cluster["headline"]));
-        require!(page.starts_with(&headline), "`info` does not begin with its headline");
-        check_browser(path, cluster)?;
+        require!(squeeze(&self.info).starts_with(&headline), "`info` begins with something else");
+        check_opening(&self.audit, &self.audit_json[0])?;
+        check_opening(&self.verify, verified)?;
+        if cluster["severity"] != "error" {
+            require_doubts("`info`", &self.info, doubts(cluster))?;
+        }
+        self.check_browser(cluster)
+    }
+
+    fn check_pages(&self, cluster: &Value) -> Verdict {
+        let headline = text(&cluster["headline"]);
+        require!(!headline.is_empty(), "the JSON has no headline");
+        require!(has(&self.info, headline), "`info` lacks: {headline}");
+        require!(has(&self.report, headline), "the report lacks: {headline}");
+        require_doubts("`audit`", &self.audit, doubts(cluster))?;
+        require_doubts("the report", &self.report, doubts(cluster).map(subject_of))
+    }
+
+    fn check_browser(&self, cluster: &Value) -> Verdict {
+        // It has nothing to show of a directory without a log.
+        let [overview, details] = self.screens.as_slice() else {
+            require!(cluster["source"]["offset"].is_null(), "the browser does not open");
+            return Ok(());
+        };
+
+        // A small screen has no other place for an outage that a danger in the files outranks.
+        let outage = Regex::new(r"[\d,]+ partitions? (is|are) offline\. ").unwrap();
+        let headline = text(&cluster["headline"]);
+        let is_shown = has(overview, headline) || has(&outage.replace(overview, ""), headline);
+        require!(is_shown, "the browser lacks: {headline}\n{}", trim_lines(overview));
+
+        // An error stands whatever was not checked, so `info` leaves that to `audit` too.
+        let screen = if cluster["severity"] == "error" { details } else { overview };
+        require_doubts("the browser", screen, doubts(cluster).map(subject_of))
+    }
+}
+
+/// The first paragraph of `audit` or `verify` counts the problems of its JSON, and forbids a start
+/// if the headline there does.
+fn check_opening(page: &str, cluster: &Value) -> Verdict {
+    let opening = page.split("\n\n").next().unwrap();
+    for severity in ["error", "warning"] {
+        let listed = items(&cluster["problems"]).iter().filter(|it| it["severity"] == severity);
+        let pattern = Regex::new(&format!(r"Found [^.]*?(\d+) {severity}")).unwrap();
+        let count: usize = pattern.captures(opening).map_or(0, |it| it[1].parse().unwrap());
+        require!(count == listed.count(), "the JSON has another count of {severity}s: {opening}");
+    }
+
+    let headline = text(&cluster["headline"]);
+    if let Some(warning) = Regex::new(r"^Do not start [^.]*\.").unwrap().find(headline) {
+        require!(has(opening, warning.as_str()), "`{opening}` lacks the warning of `{headline}`");
+    }
+    let is_all_clear = |text: &str| text.starts_with("No problems found");
+    require!(!is_all_clear(headline) || !opening.starts_with("Found"), "{headline}\n{opening}");
+    Ok(())
+}
+
+/// Each must follow "Not checked", since a problem or a table may have the same words.
+fn require_doubts<'a>(name: &str, page: &str, doubts: impl Iterator<Item = &'a str>) -> Verdict {
+    let lists = page.lines().filter_map(|line| Some(line.split_once("Not checked")?.1));
+    let lists = Vec::from_iter(lists);
+    for doubt in doubts {
+        let is_listed = lists.iter().any(|list| has(list, doubt));
+        require!(is_listed, "{name} lacks: {doubt}\n{}", trim_lines(page));
     }
     Ok(())
 }
 
-fn check_browser(path: &Path, cluster: &Value) -> Verdict {
-    // It has nothing to show of a directory without a log.
-    let Ok(mut browser) = HeadlessApp::open_inline(path) else {
-        require!(cluster["source"]["offset"].is_null(), "the browser does not open the cluster");
-        return Ok(());
-    };
-    let screen = browser.resize(400, 80).wait_for_screen();
+fn has(page: &str, words: &str) -> bool {
+    squeeze(page).contains(&squeeze(words))
+}
 
-    // A small screen has no other place for an outage that a danger in the files outranks.
-    let outage = Regex::new(r"[\d,]+ partitions? (is|are) offline\. ").unwrap();
-    let headline = squeeze(text(&cluster["headline"]));
-    let mut texts = [screen.as_str().into(), outage.replace(&screen, "")].into_iter();
-    require!(texts.any(|it| squeeze(&it).contains(&headline)), "another headline:\n{screen}");
-
-    // An all-clear needs its limits. A problem has its first step in their place.
-    if cluster["severity"].is_null() && items(&cluster["plan"]["steps"]).is_empty() {
-        for doubt in doubts(cluster) {
-            let is_shown = squeeze(&screen).contains(&squeeze(subject_of(doubt)));
-            require!(is_shown, "the browser lacks: {doubt}\n{screen}");
-        }
-    }
-    Ok(())
+fn trim_lines(page: &str) -> String {
+    let gaps = Regex::new(r"[ ─━]{2,}").unwrap();
+    gaps.replace_all(page, " ").into_owned()
 }
 
 fn read_clusters(command: &str, path: &Path) -> Vec<Value> {
@@ -122,7 +251,8 @@ fn squeeze(text: &str) -> String {
 }
 
 fn html_to_text(html: &str) -> String {
-    let mut text = Regex::new("<[^>]*>").unwrap().replace_all(html, "").into_owned();
+    let html = Regex::new("</(a|dd|h2|li)>").unwrap().replace_all(html, "\n");
+    let mut text = Regex::new("<[^>]*>").unwrap().replace_all(&html, "").into_owned();
     for (entity, character) in [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&amp;", "&")] {
         text = text.replace(entity, character);
     }

@@ -86,6 +86,10 @@ fn arguments_and_context_do_not_import_the_commands() {
     let cli = project().join("src/cli");
     let row_of = |part: &str| CLI_LAYERS.iter().position(|row| row.contains(&part));
     let mut broken = Vec::new();
+    for part in CLI_LAYERS.concat() {
+        let exists = cli.join(part).is_dir() || cli.join(format!("{part}.rs")).is_file();
+        assert!(exists, "src/cli has no `{part}`, so whatever has replaced it is not checked");
+    }
     for path in walk(&cli) {
         let relative = path.strip_prefix(&cli).unwrap();
         let (part, depth) = module(relative);
@@ -104,8 +108,9 @@ fn arguments_and_context_do_not_import_the_commands() {
 }
 
 /// What builds a doubt or a headline, or decides a conclusion. Passing one on is fine.
-const JUDGMENTS: [&str; 6] = [
-    r"\bCaveat(::\w+| \{)",
+const JUDGMENTS: [&str; 7] = [
+    r"\b(Caveat|NotChecked)(::\w+| \{)",
+    r"\bCaveatCode::\w+,",
     r"\.(add_doubt|with_doubts|with_headline)\(|\.add_caveat\([^&]",
     r"\bHeadline::|\bEmphasis::from\b|\.push(_all)?\(.*\bEmphasis::",
     r"\bAnswer::(new|of_check)\b|\bConclusion::(Passed|Failed)\)",
@@ -113,14 +118,13 @@ const JUDGMENTS: [&str; 6] = [
     r"\bheadline_lines\(|\b(assessment|diagnosis)\.headline\(",
 ];
 
-/// The one way to remark on how the input was read, which never changes a status.
-const REMARK_ON_INPUT: &str = "self.notes.push_caveat(Caveat::remark(code, summary));";
-
 #[test]
 fn only_answers_add_doubts_and_pick_headlines() {
     let judges = regex::RegexSet::new(JUDGMENTS).unwrap();
     for line in [
         "others.push(Caveat::doubt(CaveatCode::NotRead, summary));",
+        "self.queue_remark(CaveatCode::NotRead, summary);",
+        "Some(NotChecked::new(Unchecked::ServerLogs, phrase))",
         "answer.add_doubt(Doubt::Undecided);",
         "let headline = Headline::new(text, Emphasis::Calm);",
         "Ok(Answer::of_check(has_failed))",
@@ -138,7 +142,7 @@ fn only_answers_add_doubts_and_pick_headlines() {
                 continue;
             }
             for (number, line) in (1..).zip(read_without_tests(&path).lines().map(str::trim)) {
-                if judges.is_match(line) && !line.starts_with("//") && line != REMARK_ON_INPUT {
+                if judges.is_match(line) && !line.starts_with("//") {
                     broken.push(format!("{}:{number}: {line}", path.display()));
                 }
             }

@@ -17,12 +17,12 @@ use crate::answers::check::server_log::ServerLogAnswer;
 use crate::answers::check::{
     BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings, ClusterAnswer, doubt_codes,
 };
-use crate::answers::input::AssessedClusters;
+use crate::answers::input::{AssessedClusters, of_server_logs};
 use crate::base::answer::{Answer, Doubt};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Problem;
-use crate::base::text::{Escaped, counted};
+use crate::base::text::Escaped;
 use crate::cli::args::config_files;
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::fail_on::FailOn;
@@ -34,7 +34,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rule_runner::Baseline;
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, NotChecked, Unchecked};
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions};
 use crate::evidence::series::Receipt;
 use crate::evidence::{Cluster, IdCollision, collect, is_archive_in_log_dir};
 use crate::image::{Needs, State};
@@ -46,7 +46,6 @@ use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
 use crate::server_log::ServerLog;
 use crate::server_log::inquiry::Audited;
-use crate::source::Storage;
 use args::{CheckArgs, CheckFormat};
 use assess::{assess_newest_copies, collect_evidence, open_past_log};
 use std::collections::BTreeSet;
@@ -145,11 +144,9 @@ impl<'a> CheckRequest<'a> {
         if self.command == CheckCommand::Verify && ctx.at.is_none() {
             receipts = ctx.catalog(&self.check_args.paths, &self.input).receipts(ctx.flags.reveal);
         }
-        let assessed = assess_paths(&self.check_args.paths, &self.options, &self.input, ctx)?;
-        let mut clusters = assessed.clusters;
-        if let Some(last) = clusters.last_mut() {
-            last.diagnosis.not_checked.extend(self.describe_server_logs(&assessed.server_logs));
-        }
+        let mut assessed = assess_paths(&self.check_args.paths, &self.options, &self.input, ctx)?;
+        assessed.add_unread_server_logs(&self.server_logs);
+        let clusters = assessed.clusters;
         let recovery_plan = match clusters.first() {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
             None => None,
@@ -193,7 +190,7 @@ impl<'a> CheckRequest<'a> {
             self.wants_code(problem.code.as_str()) && !self.filter.baseline.accepts(problem)
         });
         let others = collect(&self.check_args.paths, &[], &ctx.log_options(&self.input));
-        audit.not_checked.extend(self.describe_server_logs(&others.server_logs));
+        audit.not_checked.extend(of_server_logs(&others.server_logs, &self.server_logs));
         Ok(CheckReport {
             request: self,
             recovery_plan: None,
@@ -207,25 +204,6 @@ impl<'a> CheckRequest<'a> {
             judged: CheckAnswer::default(),
             doubt: None,
         })
-    }
-
-    /// The entry under "Not checked" for the server logs among the files that are not read.
-    fn describe_server_logs(&self, found: &[PathBuf]) -> Option<NotChecked> {
-        let read = Vec::from_iter(self.server_logs.iter().map(|it| Storage::Disk.canonical(it)));
-        let mut paths = Vec::from_iter(found);
-        // A search finds a gzipped log as the only member of an archive.
-        paths.retain(|path| {
-            !path.ancestors().take(2).any(|it| read.contains(&Storage::Disk.canonical(it)))
-        });
-        let first = paths.iter().min_by_key(|path| (!path.ends_with("server.log"), *path))?;
-
-        let mut logs = first.display().to_string();
-        if paths.len() > 1 {
-            logs += &format!(" and {}", counted(paths.len() - 1, "other log", "other logs"));
-        }
-        let unpack = if Storage::Disk.is_file(first) { "" } else { "unpack it, and " };
-        let phrase = format!("{logs} ({unpack}use `audit --server-log`)");
-        Some(NotChecked::new(Unchecked::ServerLogs, phrase))
     }
 
     /// Whether `--only` and `--ignore` allow a code.

@@ -6,9 +6,8 @@ use crate::base::problem::{ConsequenceKind, Problem, Severity};
 use crate::base::text::{Detail, Thousands, counted};
 use crate::cli::context::Context;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::diagnosis::{Cause, Diagnosis, count_by_severity, describe_assumptions};
+use crate::diagnosis::{Cause, Diagnosis, count_by_severity};
 use crate::plan::{Assessment, InstructionOptions};
-use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
 use crate::render::pages::verify::verified_rows;
 use crate::render::{self, Page, Row, Tone};
@@ -132,7 +131,7 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
     }
 
     if check_args.verbose {
-        for assessment in &report.clusters {
+        for (assessment, answer) in report.answers_by_cluster() {
             page.add_verbose_info(assessment);
             let mut of_cluster = Page::default();
             for index in 0..assessment.diagnosis.causes.len() {
@@ -140,23 +139,13 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
                 of_cluster.add_verbose_cause(assessment, index);
             }
             page.append(of_cluster);
-            page.paragraph(assumption_rows(assessment));
+            page.paragraph(assumption_rows(answer));
         }
     }
 }
 
-fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Row> {
-    let clauses = describe_assumptions(cluster, &diagnosis.outcome);
-    let mut rows = Vec::new();
-    for clause in clauses {
-        rows.push(Row::note(&format!("this answer assumes that {clause}")));
-    }
-    // The problems and "Not checked" already say why a simulation without loss is not enough.
-    if let Verdict::Unknown(unknown) = diagnosis.simulated {
-        let (_, reason) = unknown.code_and_clause();
-        rows.push(Row::note(&format!("it is unknown whether a start is safe, because {reason}")));
-    }
-    rows
+fn assumption_rows(answer: &ClusterAnswer) -> Vec<Row> {
+    answer.assumptions.iter().map(|clause| Row::note(clause)).collect()
 }
 
 /// The page of `audit` or `verify` for one cluster.
@@ -207,9 +196,7 @@ fn add_check_page(
 
     let disproved = assessment.diagnosis.disproved.iter();
     page.paragraph(disproved.map(|it| Row::note(&it.describe(&assessment.cluster))).collect());
-    if verbose {
-        page.paragraph(assumption_rows(assessment));
-    }
+    page.paragraph(assumption_rows(answer));
 
     page.paragraph(assessment.shared_loss_rows(&shown, verbose));
 

@@ -4,8 +4,8 @@ use super::change_file::Script;
 use super::{DiffArgs, DiffFormat};
 use crate::answers::diff::Preview;
 use crate::answers::diff::Sources;
-use crate::answers::input::InputDoubts;
-use crate::base::caveat::{Caveat, CaveatCode};
+use crate::answers::input::{InputDoubts, InputRemark};
+use crate::base::caveat::Caveat;
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime};
 use crate::cli::args::at_flag::{MomentSpec, is_in_past, resolve_period, settle, settle_before};
@@ -105,11 +105,7 @@ impl<'a> DiffInput<'a> {
             if let Some(file) = copied.iter().find(|file| file.node_id() == given.node_id())
                 && file.entries().ne(given.entries())
             {
-                let path = file.path.display();
-                self.ctx.queue_remark(
-                    CaveatCode::NotCompared,
-                    format!("not compared: {path}, which --server-properties replaces"),
-                );
+                self.ctx.queue_remark(InputRemark::ReplacedConfig(&file.path));
             }
         }
     }

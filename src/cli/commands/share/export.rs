@@ -230,7 +230,7 @@ fn export_cluster(
     let rows = counted(Thousands(rows), "row", "rows");
     OutputFile::commit_with_marker_last(files)?;
     let end = offset.known().map_or_else(String::new, |offset| format!(" up to offset {offset}"));
-    let summary = ClusterSummary::new(assessment, !all.read_errors.is_empty());
+    let summary = ClusterSummary::new(assessment);
     Ok(format!("cluster {id}{end}: {rows} in {tables} tables. {}", summary.headline.text()))
 }
 

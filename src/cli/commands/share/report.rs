@@ -1,7 +1,7 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
 use super::{admit_output, assess_with_history};
-use crate::answers::check::{ClusterSummary, describe_id_collisions};
+use crate::answers::check::{ClusterSummary, describe_id_collisions, summarize_clusters};
 use crate::answers::share;
 use crate::base::answer::Answer;
 use crate::base::sort::sort_by_key;
@@ -54,7 +54,9 @@ pub(crate) struct ReportArgs {
 }
 
 pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
-    let assessed = ctx.leak_if_exiting(assess_with_history(&args.paths, ctx)?);
+    let mut assessed = assess_with_history(&args.paths, ctx)?;
+    assessed.add_unread_server_logs(&[]);
+    let assessed = ctx.leak_if_exiting(assessed);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     if assessed.clusters.is_empty() {
         return Ok(Answer::error());
@@ -83,7 +85,7 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
         }
         clusters.push(ClusterReport {
             older_copies,
-            summary: ClusterSummary::new(assessment, !assessed.read_errors.is_empty()),
+            summary: ClusterSummary::new(assessment),
             assessment,
             server_properties,
             reveals_secrets: ctx.flags.reveal,
@@ -94,6 +96,7 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
     ctx.note_caveats(answer.caveats());
     ctx.opener(input).note_left_out_copies(&args.paths);
     let report = Report {
+        headline: summarize_clusters(&assessed.clusters),
         clusters,
         id_collision_notes: describe_id_collisions(
             &assessed.clusters,
@@ -114,10 +117,7 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
     )?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
     file.commit()?;
-    let verdict = match report.clusters.as_slice() {
-        [only] => only.summary.headline.text(),
-        all => format!("These are {} different clusters.", all.len()),
-    };
+    let verdict = report.headline.text();
     writeln!(console.out, "{}", Escaped(&format!("Wrote {}. {verdict}", args.out.display())))?;
     Ok(answer)
 }

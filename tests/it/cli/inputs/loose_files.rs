@@ -420,6 +420,8 @@ fn folder_of_backups_fails_if_any_snapshot_is_damaged() {
 
     fs::write(&files[0], &demo_file(OLDEST_SNAPSHOT)[..5000]).unwrap();
     assert_eq!(kraftlens(["verify", folder]).status, 1);
+    let headline = &only_cluster(&["verify", folder])["headline"];
+    assert!(headline.as_str().unwrap().starts_with("1 older copy is damaged"), "{headline}");
     assert_eq!(kraftlens(["list", folder, "topics"]).status, 0);
 
     fs::write(&files[0], demo_file(OLDEST_SNAPSHOT)).unwrap();

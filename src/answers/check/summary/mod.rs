@@ -2,11 +2,13 @@
 //!
 //! `info`, the report and the browser begin with this, and it is the `headline` of the JSON.
 
+pub(super) mod advice;
+
 use super::cluster_names::cluster_label;
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::problem::{Code, Severity};
 use crate::base::text::{Thousands, counted, to_sentence};
-use crate::diagnosis::{NotChecked, Scope, Situation, without_older_records};
+use crate::diagnosis::{Diagnosis, NotChecked, Scope, Situation, Unchecked, without_older_records};
 use crate::evidence::{IncompleteState, describe_lost_records};
 use crate::image::State;
 use crate::plan::Assessment;
@@ -32,15 +34,16 @@ pub(crate) struct ClusterSummary {
     /// Why the state that is shown may be wrong, a sentence each. The headline has the worst.
     pub doubts: Vec<String>,
     pub not_checked: Vec<NotChecked>,
+    /// Those of them that belong on the screen with the headline.
+    pub limits: Vec<NotChecked>,
 }
 
 impl ClusterSummary {
-    /// `has_unread_file` is for the paths as a whole.
-    pub(crate) fn new(assessment: &Assessment, has_unread_file: bool) -> Self {
-        Self::of_state(assessment, assessment.cluster.best_node().state(), has_unread_file)
+    pub(crate) fn new(assessment: &Assessment) -> Self {
+        Self::of_state(assessment, assessment.cluster.best_node().state())
     }
 
-    fn of_state(assessment: &Assessment, state: &State, has_unread_file: bool) -> Self {
+    fn of_state(assessment: &Assessment, state: &State) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
         let mut doubts = Vec::new();
         if let Some(reason) = describe_lost_records(state) {
@@ -51,7 +54,8 @@ impl ClusterSummary {
         }
 
         let mut headline = describe_unknown_records(state);
-        let is_in_doubt = has_unread_file
+        let is_in_doubt = cluster.has_unreadable_input
+            || cluster.has_unread_archive
             || !doubts.is_empty()
             || diagnosis.no_problem_caveat().is_some()
             || diagnosis.describe_short_log(cluster).is_some();
@@ -68,13 +72,14 @@ impl ClusterSummary {
         headline.append(describe_findings(assessment));
 
         let not_checked = without_older_records(&diagnosis.not_checked);
-        Self { headline, standing, doubts, not_checked }
+        let limits = without_older_records(&limits_of_headline(diagnosis));
+        Self { headline, standing, doubts, not_checked, limits }
     }
 
     /// For a screen that shows `state` beside the answer, and must not contradict it.
     pub(crate) fn beside_state(assessment: &Assessment, state: &State, is_past: bool) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
-        let mut summary = Self::of_state(assessment, state, cluster.has_unreadable_input);
+        let mut summary = Self::of_state(assessment, state);
         if summary.standing == Standing::Error {
             if let Some(outage) = describe_outranked_outage(assessment, state) {
                 summary.headline.insert_below_first(outage, Emphasis::Plain);
@@ -96,6 +101,16 @@ impl ClusterSummary {
         }
         summary
     }
+}
+
+/// What a short answer lists as not checked. An error stands whatever else was not checked, but an
+/// all-clear does not. A server log may show what led to the error.
+pub(crate) fn limits_of_headline(diagnosis: &Diagnosis) -> Vec<NotChecked> {
+    let mut entries = diagnosis.not_checked.clone();
+    if diagnosis.worst_severity() == Some(Severity::Error) {
+        entries.retain(|entry| entry.kind == Unchecked::ServerLogs);
+    }
+    entries
 }
 
 /// The worst problem, or the situation.
@@ -135,14 +150,18 @@ fn describe_outranked_outage(assessment: &Assessment, state: &State) -> Option<S
     Some(format!("{subject} offline."))
 }
 
-/// The headline of `info` for several clusters.
-pub(super) fn of_clusters(all: &[Assessment]) -> Headline {
+/// The headline of `info` and of the report for all clusters in the paths.
+pub(crate) fn summarize_clusters(all: &[Assessment]) -> Headline {
+    if let [only] = all {
+        return ClusterSummary::new(only).headline;
+    }
+
     let count = counted(all.len(), "cluster", "clusters");
     let worst = all.iter().min_by_key(|one| Reverse(one.diagnosis.worst_severity()));
     let Some((worst, cause)) =
         worst.and_then(|worst| Some((worst, worst.diagnosis.actionable_causes().next()?)))
     else {
-        return Headline::new(format!("No problems found in these {count}."), Emphasis::Calm);
+        return describe_clusters_without_problems(all);
     };
 
     let bad = all.iter().filter(|one| one.diagnosis.worst_severity().is_some()).count();
@@ -153,4 +172,16 @@ pub(super) fn of_clusters(all: &[Assessment]) -> Headline {
         cause.standalone_title(&worst.cluster)
     );
     Headline::new(text, Emphasis::from(worst.diagnosis.worst_severity()))
+}
+
+fn describe_clusters_without_problems(all: &[Assessment]) -> Headline {
+    let count = counted(all.len(), "cluster", "clusters");
+    let standings = all.iter().map(|one| ClusterSummary::new(one).standing);
+    match standings.filter(|it| !matches!(it, Standing::Healthy | Standing::Idle)).count() {
+        0 => Headline::new(format!("No problems found in these {count}."), Emphasis::Calm),
+        in_doubt => {
+            let text = format!("{in_doubt} of {count} could not be confirmed as healthy.");
+            Headline::new(text, Emphasis::Warning)
+        }
+    }
 }
