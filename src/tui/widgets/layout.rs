@@ -117,11 +117,12 @@ impl Layout {
     }
 }
 
-/// The overview's banner has the verdict and the first step, which matter more than a panel.
+/// The overview's banner has the verdict and the first step, which matter more than a panel. A
+/// user who travels in time has seen them, and needs the timeline.
 fn max_banner_height(height: u16, request: &LayoutRequest) -> u16 {
     /// The header, the tabs, the footer, and two small panels.
     const KEPT_FOR_OTHERS: u16 = 14;
-    if !request.is_overview {
+    if !request.is_overview || request.has_time_bar {
         return height / 5;
     }
     height.saturating_sub(KEPT_FOR_OTHERS).clamp(height / 5, height / 2)
