@@ -13,7 +13,7 @@ use crate::model::Id;
 use crate::model::access::{AccessFilter, AccessHistory, Period, Reason, Right};
 use crate::render::formats::fit::is_name_column;
 use crate::render::pages::access::rights_table;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The rights at the end of the log, and those that were held within `bounds` but have ended.
 pub(super) fn to_html(
@@ -22,7 +22,7 @@ pub(super) fn to_html(
     bounds: HistoryBounds,
     ratings: &Ratings,
     zone: HeadingZone,
-) -> Markup {
+) -> Html {
     let filter = AccessFilter::default();
     let review = AccessReview::of_state(history, image, &filter);
     let mut ended = history.rights(&filter);
@@ -67,7 +67,7 @@ fn rights_to_html(
     command: &str,
     ratings: &Ratings,
     zone: HeadingZone,
-) -> Markup {
+) -> Html {
     // All rights of a table have ended, or none has, so any of them gives the same columns.
     let to_cells =
         |right: &Right<'_>| rights_table(std::slice::from_ref(right), |time| zone.format(time));

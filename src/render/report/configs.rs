@@ -8,9 +8,9 @@ use crate::history::Importance;
 use crate::model::DerivedState;
 use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
 use crate::render::subject::ProblemMarks;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Markup {
+pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Html {
     let keys = derived.broker_configs().compare_all();
     let grid = ConfigGrid::new(&keys);
     let severity = |row: &ConfigRow<'_>| {
@@ -68,7 +68,7 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
     }
 }
 
-fn exceptions_to_html(row: &ConfigRow<'_>) -> Markup {
+fn exceptions_to_html(row: &ConfigRow<'_>) -> Html {
     let exceptions = row.exceptions(usize::MAX);
     html! {
         td { (text_to_html(&exceptions.most)) }
@@ -76,7 +76,7 @@ fn exceptions_to_html(row: &ConfigRow<'_>) -> Markup {
     }
 }
 
-fn cell_to_html(cell: &ConfigCell<'_>) -> Markup {
+fn cell_to_html(cell: &ConfigCell<'_>) -> Html {
     if cell.is_unknown() {
         return html! { span.intro { "unknown" } };
     }

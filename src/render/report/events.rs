@@ -9,7 +9,7 @@ use crate::base::ids::Offset;
 use crate::base::text::capitalize;
 use crate::diff::RiskCode;
 use crate::history::{ClusterEvent, ClusterHistory};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The events, folded as in `history`. Changes of access have their own section.
 pub(super) fn to_html(
@@ -17,7 +17,7 @@ pub(super) fn to_html(
     ratings: &Ratings,
     from_offset: Option<Offset>,
     zone: HeadingZone,
-) -> Markup {
+) -> Html {
     let mut events = Vec::new();
     for event in history.events.iter().rev() {
         let is_about_access = is_access_change(event.children.first().unwrap_or(event));
@@ -46,7 +46,7 @@ pub(super) fn to_html(
 }
 
 /// What happened, and the code that `diff` gives it if that is a high risk.
-pub(super) fn change_cell(summary: &str, risk: Option<RiskCode>) -> Markup {
+pub(super) fn change_cell(summary: &str, risk: Option<RiskCode>) -> Html {
     html! { td.what {
         (text_to_html(&capitalize(summary)))
         @if let Some(risk) = risk.filter(|risk| risk.is_high()) {

@@ -8,7 +8,7 @@ use crate::history::{
     CauseFinder, ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, total_duration,
     unwritable_periods,
 };
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,7 +91,7 @@ pub(super) fn to_html(
     outages: Vec<&LaneInterval>,
     history: &ClusterHistory,
     zone: HeadingZone,
-) -> Markup {
+) -> Html {
     let incidents = group(outages, history);
     let coverage = &history.coverage;
     let listed = &incidents[..incidents.len().min(MAX_ROWS)];
@@ -128,7 +128,7 @@ impl Incident<'_> {
     }
 
     /// The worst outage, or all in which partitions were not writable.
-    fn heading(&self, worst: &LaneInterval) -> Markup {
+    fn heading(&self, worst: &LaneInterval) -> Html {
         let intervals = || self.outages.iter().map(|outage| &outage.interval);
         let alike: Vec<_> = intervals().filter_map(|it| it.affected_partitions()).collect();
         if alike.len() < 2 {
@@ -152,7 +152,7 @@ impl Incident<'_> {
         }
     }
 
-    fn to_html(&self, is_open: bool, coverage: &Coverage, zone: HeadingZone) -> Markup {
+    fn to_html(&self, is_open: bool, coverage: &Coverage, zone: HeadingZone) -> Html {
         let Some(worst) = self.outages.first() else { return html! {} };
         let rows =
             self.outages.iter().take(MAX_ROWS).map(|outage| outage_row(outage, coverage, zone));
@@ -171,14 +171,14 @@ impl Incident<'_> {
     }
 }
 
-fn describe(outage: &LaneInterval) -> Markup {
+fn describe(outage: &LaneInterval) -> Html {
     html! {
         (text_to_html(&capitalize(&outage.title)))
         (outage.interval.ongoing_suffix())
     }
 }
 
-fn outage_row(outage: &LaneInterval, coverage: &Coverage, zone: HeadingZone) -> Markup {
+fn outage_row(outage: &LaneInterval, coverage: &Coverage, zone: HeadingZone) -> Html {
     html! { tr.(outage.severity.name()) {
         td.time {
             @if outage.interval.began_before_log { "before " }

@@ -8,11 +8,11 @@ use crate::evidence::series::CopyReceipt;
 use crate::evidence::sha256_hex;
 use crate::log::Log;
 use crate::source::{SourceBuffers, Storage};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::path::Path;
 
-pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup {
+pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Html {
     let ClusterReport { assessment, server_properties, older_copies, .. } = inputs;
     let cluster = &assessment.cluster;
 
@@ -75,7 +75,7 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup
     }
 }
 
-fn file_row(path: &Path, log: &Log, shows_checksum: bool) -> Markup {
+fn file_row(path: &Path, log: &Log, shows_checksum: bool) -> Html {
     let (size, hash) = size_and_sha256(path, log, shows_checksum).unzip();
     // How well an archive compresses depends on the secrets in it.
     let is_archive = log.storage().archive().is_some_and(|archive| **archive.path() == *path);
@@ -93,7 +93,7 @@ fn file_row(path: &Path, log: &Log, shows_checksum: bool) -> Markup {
     } }
 }
 
-fn older_copies_table(copies: &[CopyReceipt], zone: HeadingZone) -> Markup {
+fn older_copies_table(copies: &[CopyReceipt], zone: HeadingZone) -> Html {
     let rows = copies.iter().map(|copy| {
         html! {
             tr.file {

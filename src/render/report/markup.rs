@@ -17,7 +17,7 @@ use crate::render::formats::fit::is_name_column;
 use crate::render::subject::{Mark, ProblemMarks, Subject};
 use crate::render::{Block, Page, Row, Tone};
 use itertools::Itertools as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 
 /// The longest list that a reader can be expected to go through.
@@ -31,12 +31,12 @@ const UNFOLDED_ROWS: usize = 10;
 pub(super) const LINE_BREAK: &str = "\n";
 
 /// Any text, with invisible characters spelled out as in a terminal.
-pub(super) fn text_to_html(text: &str) -> Markup {
+pub(super) fn text_to_html(text: &str) -> Html {
     html! { (escape_keeping_shell_quotes(text)) }
 }
 
 /// One of our sentences, in which backticks mark code as they do in Markdown.
-pub(super) fn prose_to_html(sentence: &str) -> Markup {
+pub(super) fn prose_to_html(sentence: &str) -> Html {
     let parts: Vec<&str> = sentence.split('`').collect();
     // A backtick without a partner is part of a name.
     if parts.len() % 2 != 1 {
@@ -48,7 +48,7 @@ pub(super) fn prose_to_html(sentence: &str) -> Markup {
 }
 
 /// Stands in for an empty table. The records that could not be read may have had its rows.
-pub(super) fn nothing_found(derived: &DerivedState<'_>) -> Markup {
+pub(super) fn nothing_found(derived: &DerivedState<'_>) -> Html {
     if derived.state().image().is_incomplete() {
         html! { p.empty { "Unknown: some records could not be read." } }
     } else {
@@ -57,7 +57,7 @@ pub(super) fn nothing_found(derived: &DerivedState<'_>) -> Markup {
 }
 
 /// A name is never cut. It gets its width before the other cells of its row do.
-pub(super) fn name_to_html(name: &str) -> Markup {
+pub(super) fn name_to_html(name: &str) -> Html {
     html! { span.name { (escape(name)) } }
 }
 
@@ -95,7 +95,7 @@ fn tone_class(tone: Option<Tone>) -> &'static str {
     }
 }
 
-pub(super) fn page_to_html(page: &Page) -> Markup {
+pub(super) fn page_to_html(page: &Page) -> Html {
     html! { @for block in &page.blocks { @match block {
         Block::Text(sentence, tone) => p.(tone_class(*tone)) { (prose_to_html(sentence)) },
         Block::LinkedText(row) | Block::ProblemHeading(row) => p.(tone_class(row.tone)) {
@@ -114,7 +114,7 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
     } } }
 }
 
-pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
+pub(super) fn rows_to_html(rows: &[Row]) -> Html {
     html! { dl { @for row in rows {
         @let is_prose = row.prose_indent.is_some();
         @let is_substep = row.prose_indent > Some(0) && row.label.ends_with('.');
@@ -131,8 +131,8 @@ pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
 }
 
 /// A long table is folded after its first rows.
-pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Markup>) -> Markup {
-    let rows: Vec<Markup> = rows.collect();
+pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Html>) -> Html {
+    let rows: Vec<Html> = rows.collect();
     if rows.len() <= MAX_ROWS_WITHOUT_FOLD {
         return unfolded_table(head, &rows);
     }
@@ -147,8 +147,8 @@ pub(super) fn ranked_table<T>(
     head: &[impl AsRef<str>],
     items: &[(Importance, T)],
     limit: usize,
-    to_row: impl Fn(&T) -> Markup,
-) -> Markup {
+    to_row: impl Fn(&T) -> Html,
+) -> Html {
     if items.len() <= MAX_ROWS_WITHOUT_FOLD {
         return table(head, items.iter().map(|(_, item)| to_row(item)));
     }
@@ -160,7 +160,7 @@ pub(super) fn ranked_table<T>(
     let (lasting, short_lived) = ranked.split_at(lasting_count);
     let (unfolded, folded) = choose_unfolded(lasting, |index| items[index].0);
 
-    let rows = |indexes: &[usize]| -> Vec<Markup> {
+    let rows = |indexes: &[usize]| -> Vec<Html> {
         indexes.iter().sorted().map(|index| to_row(&items[*index].1)).collect()
     };
     let skips_rows = unfolded.iter().any(|index| *index >= unfolded.len());
@@ -199,14 +199,14 @@ fn choose_unfolded(
 }
 
 /// Nothing if there are no rows. `about` follows their number.
-fn folded_table(head: &[impl AsRef<str>], rows: &[Markup], about: &str) -> Markup {
+fn folded_table(head: &[impl AsRef<str>], rows: &[Html], about: &str) -> Html {
     html! { @if !rows.is_empty() { details.more {
         summary { (counted(Thousands(rows.len() as u64), "more row", "more rows")) (about) }
         (unfolded_table(head, rows))
     } } }
 }
 
-fn unfolded_table(head: &[impl AsRef<str>], rows: &[Markup]) -> Markup {
+fn unfolded_table(head: &[impl AsRef<str>], rows: &[Html]) -> Html {
     // On a phone, the style sheet repeats the headings in each row.
     let mut labels = Vec::new();
     for (index, name) in head.iter().enumerate() {
@@ -219,12 +219,12 @@ fn unfolded_table(head: &[impl AsRef<str>], rows: &[Markup]) -> Markup {
 }
 
 /// Says that a list of `count` entries was cut, and which command has all of them.
-pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
+pub(super) fn truncation_note(count: usize, command: &str) -> Html {
     shortened_list_note(MAX_ROWS, count, command)
 }
 
 /// The same for a list with another limit than [`MAX_ROWS`].
-pub(super) fn shortened_list_note(limit: usize, count: usize, command: &str) -> Markup {
+pub(super) fn shortened_list_note(limit: usize, count: usize, command: &str) -> Html {
     html! { @if count > limit {
         p.intro {
             "These are " (Thousands(limit as u64)) " of " (Thousands(count as u64)) ". "
@@ -241,7 +241,7 @@ pub(super) fn object_table(
     marks: &ProblemMarks,
     ratings: &Ratings,
     zone: HeadingZone,
-) -> Markup {
+) -> Html {
     let mut ids = derived.ids(kind);
     // The fold must not hide a node that is down, what a problem is about, or a risky change.
     ids.sort_by_cached_key(|id| {
@@ -297,7 +297,7 @@ fn worst_mark<'m>(id: &Id, marks: &'m ProblemMarks) -> Option<&'m Mark> {
 }
 
 /// The state of a node in its color. It is not green beside an error, or if it is out of date.
-fn state_cell(id: &Id, state: &Value, derived: &DerivedState<'_>, marks: &ProblemMarks) -> Markup {
+fn state_cell(id: &Id, state: &Value, derived: &DerivedState<'_>, marks: &ProblemMarks) -> Html {
     let mut class = state_class(id, derived);
     let is_last_seen = class == "good" && marks.is_state_outdated;
     let has_error = worst_mark(id, marks).is_some_and(|mark| mark.severity == Severity::Error);
@@ -329,7 +329,7 @@ fn state_class(id: &Id, derived: &DerivedState<'_>) -> &'static str {
     }
 }
 
-fn value_cell(column: &str, value: &Value, zone: HeadingZone) -> Markup {
+fn value_cell(column: &str, value: &Value, zone: HeadingZone) -> Html {
     html! { @match value {
         Value::Time(time) if time.0 >= 0 => td.time { (zone.format(*time)) },
         Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 => td {

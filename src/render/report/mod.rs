@@ -38,7 +38,7 @@ use markup::{
     HeadingZone, MAX_ROWS, object_table, page_to_html, prose_to_html, ranked_table, table,
     text_to_html,
 };
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use ratings::Ratings;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -114,7 +114,7 @@ impl Report<'_> {
                     meta http-equiv="Content-Security-Policy"
                         content="default-src 'none'; style-src 'unsafe-inline'";
                     title { (escape(&title)) ": metadata report" }
-                    style { (PreEscaped(include_str!("style.css"))) }
+                    style { (Html::from_already_escaped_const(include_str!("style.css"))) }
                 }
                 body {
                     @if self.clusters.len() > 1 { (self.verdict_table(&title)) }
@@ -136,7 +136,7 @@ impl Report<'_> {
         page.into_string() + "\n"
     }
 
-    fn verdict_table(&self, title: &str) -> Markup {
+    fn verdict_table(&self, title: &str) -> Html {
         let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
             html! { tr.(cluster.verdict_class()) {
                 td { a href={ "#c" (index + 1) } { (text_to_html(&cluster.title())) } }
@@ -190,7 +190,7 @@ impl ClusterReport<'_> {
         }
     }
 
-    fn article(&self, cluster_number: usize, report: &Report<'_>) -> Markup {
+    fn article(&self, cluster_number: usize, report: &Report<'_>) -> Html {
         let cluster = &self.assessment.cluster;
         let state = cluster.best_node().state();
         let caveats = self.verdict_caveats(report);
@@ -288,7 +288,7 @@ impl ClusterReport<'_> {
         } }
     }
 
-    fn header(&self) -> Markup {
+    fn header(&self) -> Html {
         let end = self.assessment.cluster.best_node().state().image().provenance();
         html! { header {
             p.kicker { "Metadata report" }
@@ -314,7 +314,7 @@ impl ClusterReport<'_> {
         all
     }
 
-    fn verdict(&self, caveats: &[String]) -> Markup {
+    fn verdict(&self, caveats: &[String]) -> Html {
         let diagnosis = &self.assessment.diagnosis;
         let count = |severity| {
             diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count()
@@ -339,7 +339,7 @@ impl ClusterReport<'_> {
     }
 
     /// Says whose records follow, if the copies diverged.
-    fn source_nodes_note(&self, nodes: &[NodeIndex], from: Option<Offset>) -> Markup {
+    fn source_nodes_note(&self, nodes: &[NodeIndex], from: Option<Offset>) -> Html {
         html! { @if self.histories_by_lineage.len() > 1 { p.source {
             "According to " (text_to_html(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
@@ -370,7 +370,7 @@ impl ClusterReport<'_> {
     }
 
     /// This table is never cut, however many changes there are.
-    fn access_changes(&self, ratings: &[Ratings], has_history: bool) -> Markup {
+    fn access_changes(&self, ratings: &[Ratings], has_history: bool) -> Html {
         let changes = self.find_access_changes(ratings);
         let head = &["Time", "Offset", "Change", "Recorded on"]
             [..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
@@ -434,7 +434,7 @@ impl ClusterReport<'_> {
 }
 
 /// A verdict has these counts only if they are part of its problem.
-fn partition_counts(image: &Image) -> Markup {
+fn partition_counts(image: &Image) -> Html {
     let counts = image.topics().partition_counts();
     let row = |label: &str, count: usize| {
         let number = Thousands(count as u64);

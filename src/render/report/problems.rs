@@ -13,7 +13,7 @@ use crate::plan::{Assessment, InstructionOptions};
 use crate::render::pages::plan::{BACKUP_NOTE, asks_for_backup, marked_step_rows};
 use crate::render::pages::problem::CauseCard;
 use crate::render::{Row, loss_on_start_rows, partition_filter_for};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// Nobody reads this many, but people search the page for the topics that they own.
 const MAX_TOPICS: usize = 5_000;
@@ -26,11 +26,7 @@ const TOPIC_COLUMNS: [(&str, &str, &str); 3] = [
 ];
 
 /// `plan_id` is the anchor of the plan, which is unique on the page.
-pub(super) fn to_html(
-    assessment: &Assessment,
-    derived: &DerivedState<'_>,
-    plan_id: &str,
-) -> Markup {
+pub(super) fn to_html(assessment: &Assessment, derived: &DerivedState<'_>, plan_id: &str) -> Html {
     let mut problems = Vec::new();
     let mut notes = Vec::new();
     for (index, cause) in assessment.diagnosis.causes.iter().enumerate() {
@@ -73,7 +69,7 @@ pub(super) fn to_html(
 }
 
 /// What is wrong, then what to do, and the background behind a fold.
-fn card(assessment: &Assessment, index: usize, plan_id: &str) -> Markup {
+fn card(assessment: &Assessment, index: usize, plan_id: &str) -> Html {
     let cause = &assessment.diagnosis.causes[index];
     let parts = CauseCard::new(assessment, index);
     let severity = cause.problem.severity;
@@ -108,7 +104,7 @@ fn card(assessment: &Assessment, index: usize, plan_id: &str) -> Markup {
     } }
 }
 
-fn instruction_to_html(row: &Row) -> Markup {
+fn instruction_to_html(row: &Row) -> Html {
     if row.is_command {
         html! { pre { (escape_keeping_shell_quotes(&row.text)) } }
     } else if row.prose_indent > Some(0) {
@@ -143,7 +139,7 @@ fn count_affected(topic: &Topic, derived: &DerivedState<'_>) -> Option<Vec<Value
     Some(counts)
 }
 
-fn affected_topics(derived: &DerivedState<'_>) -> Markup {
+fn affected_topics(derived: &DerivedState<'_>) -> Html {
     let image = derived.state().image();
     let mut topics: Vec<(&Topic, Vec<Value>)> = Vec::new();
     for topic in image.topics().iter() {
@@ -186,7 +182,7 @@ fn known_part(count: &Value) -> u64 {
     }
 }
 
-fn topic_row(topic: &Topic, counts: &[Value]) -> Markup {
+fn topic_row(topic: &Topic, counts: &[Value]) -> Html {
     html! { tr {
         td.what { (name_to_html(topic.name())) }
         td { (Thousands(topic.partitions().len() as u64)) }

@@ -7,7 +7,7 @@ use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::base::text::{DAY_MS, WallTime, escape, named, wall_clock, zone_offset_ms};
 use crate::history::{BrokerPhase, ClusterHistory, Elapsed, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -199,7 +199,7 @@ impl Timeline {
         lanes
     }
 
-    pub(super) fn to_svg_figure(&self, zone: HeadingZone) -> Markup {
+    pub(super) fn to_svg_figure(&self, zone: HeadingZone) -> Html {
         let lanes = self.folded_lanes();
         let is_used = |severity: &BarSeverity| {
             lanes.values().flatten().any(|span| span.severity == *severity)
@@ -245,7 +245,7 @@ struct Picture {
 }
 
 impl Picture {
-    fn draw(&self, lanes: &BTreeMap<Lane, Vec<&LaneInterval>>) -> Markup {
+    fn draw(&self, lanes: &BTreeMap<Lane, Vec<&LaneInterval>>) -> Html {
         const LANE_HEIGHT: i64 = 28;
         let height = AXIS_HEIGHT + LANE_HEIGHT * lanes.len() as i64;
         html! { svg viewBox={ "0 0 " (self.width) " " (height) }
@@ -264,7 +264,7 @@ impl Picture {
     }
 
     /// Up to ten round times, each with its day if that is new.
-    fn draw_axis(&self, height: i64) -> Markup {
+    fn draw_axis(&self, height: i64) -> Html {
         const TICK_SECONDS: [i64; 15] =
             [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
         let shortest = (self.to_ms - self.from_ms) / (self.width / 100);
@@ -291,7 +291,7 @@ impl Picture {
         } }
     }
 
-    fn draw_lane(&self, lane: Lane, spans: &[&LaneInterval], top: i64, height: i64) -> Markup {
+    fn draw_lane(&self, lane: Lane, spans: &[&LaneInterval], top: i64, height: i64) -> Html {
         let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
         for &span in spans {
             let left = self.x_of_time(span.interval.start.time.0);
