@@ -21,6 +21,7 @@ use crate::log::{FileGroups, Moment, ServerProperties};
 use crate::model::Id;
 use crate::preview::Rehearsal;
 use crate::render::formats::caveats::{Caveats, Damage};
+use crate::source::Storage;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -501,8 +502,7 @@ impl<'a> DiffInputs<'a> {
         }
 
         // In a copy that is compared with itself, only the given files can differ.
-        let [first, second] =
-            sides.map(|it| it.path.canonicalize().unwrap_or_else(|_| it.path.to_path_buf()));
+        let [first, second] = sides.map(|it| Storage::Disk.canonical(it.path));
         let [start, end] = sides.map(|it| it.state.image().provenance().offset);
         let is_one_state = args.paths.len() == 2 && first == second && start == end;
         Sources {

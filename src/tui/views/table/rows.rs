@@ -137,8 +137,7 @@ impl TableView {
         filters.extend(typed);
 
         let needs_history = self.needs_history(&filters);
-        let needs_stop_verdicts =
-            Kind::Broker.field(Field::CAN_STOP).is_ok_and(|field| self.uses(field, &filters));
+        let needs_stop_verdicts = self.needs_stop_verdicts(&filters);
         let had_history = self.result.as_ref().is_some_and(|result| result.has_history);
         self.is_reading_history = needs_history && !had_history;
 
@@ -150,17 +149,10 @@ impl TableView {
                 _ => ctx.table(kind, &filters),
             };
             if needs_history {
-                // This waits for other replays, and starts none for a query that was canceled.
-                ctx.with_derived_state(progress, |_| {
-                    owned_table.with_dependent(|_, table| table.derived().read_history_of(kind));
-                })?;
+                read_history(&owned_table, kind, ctx, progress)?;
             }
-
-            if needs_stop_verdicts
-                && owned_table.with_dependent(|_, table| table.derived().stop_verdicts().is_none())
-            {
-                let verdicts = find_stop_verdicts(ctx, progress)?;
-                owned_table.with_dependent(|_, table| table.derived().set_stop_verdicts(verdicts));
+            if needs_stop_verdicts {
+                add_stop_verdicts(&owned_table, ctx, progress)?;
             }
 
             let advance = |done| progress.advance(done);
@@ -234,6 +226,10 @@ impl TableView {
             })
         };
         (query, conditions)
+    }
+
+    fn needs_stop_verdicts(&self, filters: &[Filter]) -> bool {
+        Kind::Broker.field(Field::CAN_STOP).is_ok_and(|field| self.uses(field, filters))
     }
 
     /// Whether a column that is shown, tested or sorted by takes a replay of the log.
@@ -329,6 +325,31 @@ fn search_cells(
         progress.advance(chunk.len()).then_some(found)
     });
     Some(chunks.collect::<Option<Vec<_>>>()?.concat())
+}
+
+/// This waits for other replays, and starts none for a query that was canceled.
+fn read_history(
+    owned_table: &OwnedTable,
+    kind: Kind,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<()> {
+    ctx.with_derived_state(progress, |_| {
+        owned_table.with_dependent(|_, table| table.derived().read_history_of(kind));
+    })
+}
+
+/// Lets a table answer `canStop`. None if canceled.
+fn add_stop_verdicts(
+    owned_table: &OwnedTable,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<()> {
+    if owned_table.with_dependent(|_, table| table.derived().stop_verdicts().is_none()) {
+        let verdicts = find_stop_verdicts(ctx, progress)?;
+        owned_table.with_dependent(|_, table| table.derived().set_stop_verdicts(verdicts));
+    }
+    Some(())
 }
 
 /// Rows that are equally well off keep their order. None if canceled.
