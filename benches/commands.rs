@@ -130,32 +130,25 @@ const HISTORY_QUERIES: &[(&[&str], f64)] = &[
 ];
 const LONE_REPLICAS: &[&str] = &["--changes", "--where", "field = isr and len(after) = 1"];
 
+/// An option that runs only one benchmark, and that benchmark.
+type Mode = (&'static str, fn(&Path) -> ExitCode);
+const MODES: &[Mode] = &[
+    ("--count", count),
+    ("--access", measure_access),
+    ("--series", measure_series),
+    ("--whatif", measure_predictions),
+    ("--server-log", measure_server_log),
+    ("--week", measure_week),
+    ("--queries", measure_queries),
+    ("--preview", measure_preview),
+];
+
 fn main() -> ExitCode {
     let dir = tempfile::tempdir().unwrap();
     let arguments: Vec<String> = std::env::args().skip(1).filter(|arg| arg != "--bench").collect();
-    if arguments.iter().any(|arg| arg == "--count") {
-        return count(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--access") {
-        return measure_access(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--series") {
-        return measure_series(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--whatif") {
-        return measure_predictions(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--server-log") {
-        return measure_server_log(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--week") {
-        return measure_week(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--queries") {
-        return measure_queries(dir.path());
-    }
-    if arguments.iter().any(|arg| arg == "--preview") {
-        return measure_preview(dir.path());
+    if let Some((_, measure)) = MODES.iter().find(|(flag, _)| arguments.iter().any(|it| it == flag))
+    {
+        return measure(dir.path());
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
     if arguments.iter().any(|arg| arg == "--export") {

@@ -125,14 +125,7 @@ impl TableView {
         let has_typed_filter = self.filter_input.is_active();
         let fields = self.column_fields.clone();
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
-        let mut filters = Vec::new();
-        if topic.is_none()
-            && let Some(scope) = &self.scope
-            && let Ok(filter) = Filter::parse(&scope.condition, kind)
-        {
-            filters.push(filter);
-        }
-
+        let mut filters = Vec::from_iter(self.scope_filter());
         let scope_count = filters.len();
         filters.extend(typed);
 
@@ -226,6 +219,12 @@ impl TableView {
             })
         };
         (query, conditions)
+    }
+
+    /// The rows of one topic are a range, and need no filter.
+    fn scope_filter(&self) -> Option<Filter> {
+        let scope = self.scope.as_ref().filter(|scope| scope.topic.is_none())?;
+        Filter::parse(&scope.condition, self.kind).ok()
     }
 
     fn needs_stop_verdicts(&self, filters: &[Filter]) -> bool {
