@@ -298,9 +298,12 @@ fn steps_name_each_node_and_info_leaves_none_out() {
     let ids: Vec<_> = fixes.iter().map(|step| &step["action"]["nodes"][0]).collect();
     assert_eq!(ids, [4, 5]);
 
-    // These steps are too many for one screen, and half of them would be worse than none.
+    // These steps are too many for one screen. Half of them would look like all, so only the first
+    // is shown.
     let short = kraftlens(["info", arg(drill.root())]).out;
-    assert!(!short.contains("  1. ") && short.contains("on node 5, "), "{short}");
+    let first = "  1. Stop node 1 and disable automatic restarts.\n  help: For the remaining steps";
+    assert!(short.contains(first) && !short.contains("  2. "), "{short}");
+    assert!(short.contains("on node 5, "), "{short}");
     let info = kraftlens(["info", "-v", arg(drill.root())]).out;
     assert!(
         info.contains("  1. ") && info.contains("On node 4, ") && info.contains("On node 5, "),
