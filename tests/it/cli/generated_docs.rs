@@ -3,6 +3,7 @@
 use crate::support::project;
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::diagnosis::rule_runner::RULES;
+use kraftlens::internal::diff::{RiskCode, RiskLevel};
 use kraftlens::internal::model::{Field, FieldType, Kind};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -59,6 +60,33 @@ fn rule_reference_is_current() {
         let _ = writeln!(page, "| `{code}` | {} |", code.description());
     }
     check_generated("docs/audit-rules.md", &page);
+}
+
+/// `docs/risks.md` is generated from the risk codes; KRAFTLENS_REWRITE=1 regenerates it.
+#[test]
+fn risk_reference_is_current() {
+    let mut page = String::from(
+        "# Risk codes\n\n\
+         Which changes does [`diff`](diff.md#risks) call risky, and why? Generated from the \
+         codes, which `--fail-on`, `--only` and `--ignore` take.\n",
+    );
+    let sections = [
+        (RiskLevel::High, "## High\n\n| code | why it matters | threshold |\n|---|---|---|"),
+        (RiskLevel::Medium, "## Medium\n\n| code | why it matters |\n|---|---|"),
+        (RiskLevel::Low, "## Low\n\n| code | why it matters |\n|---|---|"),
+    ];
+    for (level, heading) in sections {
+        let _ = writeln!(page, "\n{heading}");
+        for code in RiskCode::ALL.into_iter().filter(|code| code.level() == level) {
+            let (initial, rest) = code.reason().split_at(1);
+            let _ = write!(page, "| `{code}` | {}{rest} |", initial.to_uppercase());
+            if let Some(threshold) = code.threshold() {
+                let _ = write!(page, " {threshold} |");
+            }
+            page.push('\n');
+        }
+    }
+    check_generated("docs/risks.md", &page);
 }
 
 /// `docs/fields.md` is generated from the object model; KRAFTLENS_REWRITE=1 regenerates it.

@@ -383,15 +383,10 @@ fn every_risk_code_is_tested() {
 }
 
 #[test]
-fn docs_have_a_threshold_for_exactly_the_high_risks() {
-    let page = std::fs::read_to_string(crate::support::project().join("docs/diff.md")).unwrap();
-    let table = page.lines().skip_while(|line| !line.starts_with("| codes |")).skip(2);
-    let cells = table.map_while(|line| line.split('|').nth(1));
-    let documented: BTreeSet<&str> =
-        cells.flat_map(|cell| cell.split(',')).map(|code| code.trim_matches([' ', '`'])).collect();
-
-    let high = R::ALL.into_iter().filter(|code| code.level() == RiskLevel::High);
-    assert_eq!(documented, high.map(R::name).collect());
+fn exactly_the_high_risks_have_a_threshold() {
+    for code in R::ALL {
+        assert_eq!(code.threshold().is_some(), code.level() == RiskLevel::High, "{code}");
+    }
 }
 
 #[test]

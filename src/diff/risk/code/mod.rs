@@ -4,6 +4,7 @@ pub(super) mod list;
 mod outcomes;
 mod set;
 mod sources;
+mod thresholds;
 
 pub(crate) use outcomes::{DecidingConfigs, Outcomes};
 pub(crate) use set::RiskSet;
