@@ -4,7 +4,7 @@
 use crate::base::ids::{Offset, Uuid};
 use crate::image::rewind::longest_log;
 use crate::image::{
-    Change, EventFilter, Image, Observer, PartialChange, RecordResolver, ReplayPass,
+    Change, EventFilter, Image, Observer, PartialChange, RecordResolver, ReplayPass, Topic,
 };
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
@@ -84,7 +84,7 @@ impl Meaning {
     }
 }
 
-/// Those of a state leave out the IDs of its ACLs, which can be most of them.
+/// Those of a state leave out its topics and the IDs of its ACLs, which can be most of them.
 #[derive(Debug, Default)]
 pub(super) struct Names(HashSet<Name>);
 
@@ -94,10 +94,9 @@ impl Names {
         let image = ctx.state.image();
         let mut names = Self::default();
 
-        // Each topic has a name and an id. A set that grows holds two tables for a moment.
-        names.0.reserve(2 * image.topics().iter().count());
-        // `ids` would decode and sort the ACLs.
         let ids_of = |kind| match kind {
+            Kind::Topic => Vec::new(),
+            // `ids` would decode and sort the ACLs.
             Kind::Acl => ids_in_image(image, kind),
             _ => ids(&ctx.state, kind),
         };
@@ -137,13 +136,17 @@ impl Names {
 
     /// `image` is the one that they were read from.
     pub(super) fn iter<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Cow<'a, Name>> {
-        let of_acls = image.acls().keys().map(|id| Cow::Owned(name_of_acl(*id)));
-        self.0.iter().map(Cow::Borrowed).chain(of_acls)
+        let of_topics = image.topics().iter().flat_map(|topic| names_of_topic(topic));
+        let of_acls = image.acls().keys().map(|id| name_of_acl(*id));
+        self.0.iter().map(Cow::Borrowed).chain(of_topics.chain(of_acls).map(Cow::Owned))
     }
 
     pub(super) fn contains(&self, name: &Name, image: &Image) -> bool {
         match &name.meaning {
             Meaning::Uuid { object: Id::Acl(id), .. } => image.acls().contains_key(id),
+            Meaning::Object(Id::Topic(id)) | Meaning::Uuid { object: Id::Topic(id), .. } => {
+                image.topics().by_id(*id).is_some_and(|topic| names_of_topic(topic).contains(name))
+            }
             _ => self.0.contains(name),
         }
     }
@@ -160,6 +163,10 @@ impl Names {
 
     fn add_object(&mut self, object: &Object<'_>) {
         let id = object.id();
+        if let (Id::Topic(_), Some(topic)) = (id, object.topic()) {
+            self.0.extend(names_of_topic(topic));
+            return;
+        }
         self.add_uuids(object);
 
         // An ACL has no name of its own, and a voter has that of its controller.
@@ -210,6 +217,15 @@ impl Names {
             }
         }
     }
+}
+
+fn names_of_topic(topic: &Topic) -> [Name; 2] {
+    let id = Id::Topic(topic.id());
+    let by_id = Meaning::Uuid { object: id.clone(), topic: Some(Arc::clone(topic.name())) };
+    [
+        Name { meaning: Meaning::Object(id), text: topic.name().to_string() },
+        Name { meaning: by_id, text: topic.id().to_string() },
+    ]
 }
 
 fn name_of_acl(id: Uuid) -> Name {
