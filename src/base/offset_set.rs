@@ -1,7 +1,7 @@
 //! Sets of offsets, such as the messages that a replica has.
 
 use super::ids::Offset;
-use super::text::join_and;
+use super::text::join_examples;
 use serde::{Serialize, Serializer};
 use std::fmt;
 use std::ops::Range;
@@ -118,7 +118,7 @@ impl fmt::Display for OffsetSet {
         let ranges = self.firsts_and_lasts().map(|(first, last)| {
             if first == last { first.to_string() } else { format!("{first}-{last}") }
         });
-        f.write_str(&join_and(ranges))
+        f.write_str(&join_examples(ranges))
     }
 }
 

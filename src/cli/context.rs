@@ -10,7 +10,7 @@ use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
 use crate::base::problem::Command;
-use crate::base::text::{HumanTime, join_and, shell_quote_path};
+use crate::base::text::{HumanTime, join_examples, shell_quote_path};
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::CopyCache;
 use crate::image::rewind::require_known;
@@ -165,7 +165,7 @@ impl Context {
                 .skipped
                 .iter()
                 .map(|file| format!("{} ({})", file_name(&file.path), file.reason));
-            self.queue_note(format!("--schema: skipped {}", join_and(skipped)));
+            self.queue_note(format!("--schema: skipped {}", join_examples(skipped)));
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! What a problem does to partitions and other objects, in English.
 
 use crate::base::problem::{Consequence, ConsequenceKind, Problem};
-use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
+use crate::base::text::{Thousands, counted, join_and, join_examples_with_noun, to_sentence};
 use crate::diagnosis::Diagnosis;
 use crate::image::Image;
 use crate::model::Id;
@@ -178,7 +178,7 @@ pub(crate) fn describe_objects(objects: &[AdminObject]) -> String {
             AdminObject::Scram { .. } => describe_credentials(group),
             AdminObject::Topic(_) => {
                 let names: Vec<&str> = group.iter().filter_map(AdminObject::as_topic).collect();
-                join_with_noun("topic", &names)
+                join_examples_with_noun("topic", &names)
             }
         });
     }
@@ -193,5 +193,5 @@ fn describe_credentials(credentials: &[AdminObject]) -> String {
     let users: Vec<&str> = users.dedup().collect();
 
     let noun = if credentials.len() == 1 { "credential" } else { "credentials" };
-    format!("the SCRAM {noun} of {}", join_with_noun("user", &users))
+    format!("the SCRAM {noun} of {}", join_examples_with_noun("user", &users))
 }

@@ -24,7 +24,7 @@ pub(crate) use comparison::{DependentChanges, RiskFilter, ScriptStep, TooManyDef
 pub(crate) use cross_cluster::{are_different_clusters, share_any_id};
 pub(crate) use describe::{
     describe_as_sentence, describe_migrated, describe_registration_changes,
-    describe_setting_change, describe_state, format_ids, format_setting_value,
+    describe_setting_change, describe_state, format_setting_value,
 };
 pub(crate) use replica_change::ReplicaChange;
 pub(crate) use risk::{

@@ -3,7 +3,7 @@
 use super::{Node, Place};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::problem::Defects;
-use crate::base::text::{Hex, join_and};
+use crate::base::text::{Hex, join_examples};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES, LogOptions};
 use crate::source::{EntryKind, Links, SourceBuffers, Storage, Volume, default_to_current_dir};
 use serde::{Deserialize, Serialize};
@@ -183,7 +183,7 @@ impl Manifest {
                  unpacked bundle";
             return Err(format!(
                 "the bundle differs from its manifest: {}; {advice}",
-                join_and(&changes)
+                join_examples(&changes)
             ));
         }
         verified.get_or_init(|| path.to_owned());

@@ -4,7 +4,7 @@ use super::log_events::missing_offset_ranges;
 use super::{AffectedPartitions, HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_with_noun};
+use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_examples_with_noun};
 use crate::image::rewind::initial_unknowns;
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
@@ -75,7 +75,7 @@ impl PossibleRefusals {
         };
         Some(format!(
             "{} may have refused writes with acks=all {when}: {}. {}",
-            join_with_noun("topic", &Vec::from_iter(topics)),
+            join_examples_with_noun("topic", &Vec::from_iter(topics)),
             self.unseen.describe(),
             self.unseen.help()
         ))

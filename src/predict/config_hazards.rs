@@ -5,7 +5,7 @@
 
 use super::replay_bugs::{fails_to_clear_elrs, has_short_lived_topic};
 use crate::base::problem::{ConfigEdit, ConfigScope, Fix};
-use crate::base::text::{join_all, join_with_noun};
+use crate::base::text::{join_and, join_with_noun};
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool};
@@ -125,7 +125,7 @@ impl<'a> ConfiguredCluster<'a> {
             return fix.dangerous(condition);
         }
 
-        let keys = join_all(fix.config_edits.iter().map(|edit| &edit.key).unique());
+        let keys = join_and(fix.config_edits.iter().map(|edit| &edit.key).unique());
         let is_deletion = fix.config_edits.iter().all(|edit| edit.value.is_none());
         let change = if is_deletion { "delete" } else { "change" };
         Fix::new(format!("do not {change} {keys} yet, because {}", hazards.iter().join(", and ")))

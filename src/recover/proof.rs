@@ -3,7 +3,7 @@
 
 use super::{NoteCode, Reason, RecoveryPlan, Refusal, lockout};
 use crate::base::problem::{Code, Severity};
-use crate::base::text::{join_and, join_with_noun};
+use crate::base::text::{join_examples, join_with_noun};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, Node};
 use crate::log::{BACKUP_DIR_PREFIX, Log, LogOptions, METADATA_DIR};
@@ -182,7 +182,7 @@ fn note_removals(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
 }
 
 fn name_partitions(partitions: &BTreeSet<(String, i32)>) -> String {
-    join_and(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
+    join_examples(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
 }
 
 fn note_remaining_problems(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {

@@ -1,6 +1,6 @@
 //! What several clusters on one page are called, and how they are related.
 
-use crate::base::text::join_and;
+use crate::base::text::join_examples;
 use crate::evidence::{Cluster, ClusterRelation, IdCollision, strip_common_prefix};
 use crate::plan::Assessment;
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,9 +88,10 @@ fn successions(collisions: &[IdCollision]) -> BTreeMap<usize, Vec<&IdCollision>>
 }
 
 fn describe_succession(all: &[Assessment], newest: usize, earlier: &[&IdCollision]) -> String {
-    let newest = join_and(covering_labels(&all[newest].cluster, all));
-    let older =
-        join_and(earlier.iter().flat_map(|pair| covering_labels(&all[pair.older].cluster, all)));
+    let newest = join_examples(covering_labels(&all[newest].cluster, all));
+    let older = join_examples(
+        earlier.iter().flat_map(|pair| covering_labels(&all[pair.older].cluster, all)),
+    );
 
     if earlier.iter().all(|pair| pair.relation == ClusterRelation::Reformatted) {
         return format!(
@@ -115,5 +116,5 @@ fn related_clusters(
     if indexes.is_empty() {
         return None;
     }
-    Some(join_and(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
+    Some(join_examples(indexes.into_iter().map(|index| cluster_label(&all[index], all))))
 }

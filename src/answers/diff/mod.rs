@@ -22,7 +22,7 @@ pub(crate) use preview::Preview;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Thousands, counted, join_all};
+use crate::base::text::{Thousands, counted, join_and};
 use crate::diff::{Action, Comparison, SummaryRow, Totals, is_reversed};
 use crate::image::State;
 use crate::log::ServerProperties;
@@ -260,7 +260,7 @@ impl DiffAnswer {
     pub(crate) fn describe_conditional(&self) -> Option<String> {
         let conditional = &self.totals.unseen.conditional;
         let ratings = counted(Thousands(conditional.count), "rating depends", "ratings depend");
-        let keys = join_all(conditional.configs.of_level().to_merged().keys());
+        let keys = join_and(conditional.configs.of_level().to_merged().keys());
         (conditional.count > 0)
             .then(|| format!("{ratings} on the nodes' {keys}, which no input shows."))
     }
@@ -272,7 +272,7 @@ impl DiffAnswer {
         if unrated.count > 0 && !self.has_reason(CaveatCode::UnknownConfigs) {
             let changes = counted(Thousands(unrated.count), "change", "changes");
             let configs = unrated.configs.of_level();
-            let keys = join_all(configs.to_merged().keys());
+            let keys = join_and(configs.to_merged().keys());
             let mut line = format!("Unrated: {changes} whose risk depends on the nodes' {keys}.");
             // The note on a conditional failure has the cure, but only the keys that it rests on.
             if !self.is_conditional {

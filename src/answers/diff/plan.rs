@@ -2,7 +2,7 @@
 
 use super::DiffQuestion;
 use crate::base::answer::{Answer, AnswerStatus, Doubt, Emphasis, Headline};
-use crate::base::text::{Thousands, counted, join_all};
+use crate::base::text::{Thousands, counted, join_and};
 use crate::diff::expect::{DeviationKind, PlanReport};
 
 /// What a comparison with a plan comes to.
@@ -49,7 +49,7 @@ impl DiffQuestion<'_, '_> {
 fn describe_outcome(report: &PlanReport, matches: Option<bool>) -> String {
     let counts = DeviationKind::ALL.map(|kind| (report.count(kind), kind));
     let counts = counts.iter().filter(|(count, _)| *count > 0);
-    let counts = join_all(counts.map(|(count, kind)| format!("{} {kind}", Thousands(*count))));
+    let counts = join_and(counts.map(|(count, kind)| format!("{} {kind}", Thousands(*count))));
     let running = report.count(DeviationKind::Running);
     match (matches, report.planned) {
         (Some(true), 0) => "Nothing had to change, and nothing did.".to_owned(),

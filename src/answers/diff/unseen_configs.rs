@@ -3,7 +3,7 @@
 
 use super::DiffQuestion;
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Thousands, counted, join_all, join_with_noun};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun};
 use crate::diff::{Assumption, DependentChanges, Totals};
 use crate::model::effective_configs::UnseenConfigs;
 
@@ -30,7 +30,7 @@ impl DiffQuestion<'_, '_> {
         let keys = Vec::from_iter(unseen.keys());
         let nodes = Vec::from_iter(unseen.nodes());
         if nodes.is_empty() {
-            return format!("the brokers' {}", join_all(&keys));
+            return format!("the brokers' {}", join_and(&keys));
         }
 
         let is_broker = |id: &i32| {
@@ -40,7 +40,7 @@ impl DiffQuestion<'_, '_> {
         let owners = if nodes.iter().any(is_broker) { "brokers" } else { "controllers" };
         let verb = if keys.len() == 1 { "is" } else { "are" };
         let nodes = join_with_noun("node", &nodes);
-        format!("the {owners}' {}, which {verb} unknown for {nodes}", join_all(&keys))
+        format!("the {owners}' {}, which {verb} unknown for {nodes}", join_and(&keys))
     }
 
     /// For a gate that does not depend on the unrated changes.
@@ -68,7 +68,7 @@ impl DiffQuestion<'_, '_> {
             if configs.has_defaults() {
                 clauses.push(format!(
                     "the nodes have Kafka's default for {}",
-                    join_all(unseen.keys())
+                    join_and(unseen.keys())
                 ));
                 help = ". If not, add `--assume KEY=VALUE`, or pass their configs with \
                         --server-properties"

@@ -7,7 +7,7 @@ use super::row::{MAX_ROWS, StepRow};
 use crate::base::answer::Emphasis;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
-    MAX_LISTED, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
+    MAX_LISTED, Thousands, counted, join_all_with_noun, join_and, join_examples, join_with_noun,
 };
 use crate::plan::Premises;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, RemainingVoters};
@@ -124,7 +124,7 @@ fn part_rows(noun: &str, all: &[Outage<'_>], describe: fn(&Outage<'_>) -> String
         // A label cannot be wrapped.
         if names.len() > MAX_NAMES_IN_LABEL {
             label = format!("{} {}s", names.len(), noun.to_lowercase());
-            text += &format!(" (each of {})", join_all(&names));
+            text += &format!(" (each of {})", join_and(&names));
         }
         let emphasis = if is_harmful { Emphasis::Warning } else { Emphasis::Plain };
         rows.push(StepRow::new(label, text).with_emphasis(emphasis));
@@ -139,7 +139,7 @@ fn part_rows(noun: &str, all: &[Outage<'_>], describe: fn(&Outage<'_>) -> String
         if noun == BROKER && names.len() > MAX_LISTED {
             text += &format!("; the cluster cannot afford to lose {} of these", names.len());
         } else if !names.is_empty() {
-            let names = join_all(names);
+            let names = join_and(names);
             text += &format!("; of these, the cluster cannot afford to lose {names}");
         }
         rows.push(StepRow::new("", text));
@@ -262,7 +262,7 @@ fn start_order_row(outage: &Outage<'_>) -> Option<StepRow> {
         return None;
     }
 
-    let topics = join_and(topics);
+    let topics = join_examples(topics);
     let text =
         format!("messages of {topics} could be lost if a replica that is behind is back first");
     Some(StepRow::new("Start order", text).with_emphasis(Emphasis::Error))
@@ -298,7 +298,7 @@ fn outage_summary_rows(outage: &Outage<'_>) -> Vec<StepRow> {
             sorted_by_key(&outage.new_leaders_by_broker, |(_, count)| Reverse(**count)).into_iter();
         let leaders =
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
-        rows.push(StepRow::new("New leaders", join_and(leaders)));
+        rows.push(StepRow::new("New leaders", join_examples(leaders)));
     }
     if !outage.could_be_cut_off.is_empty() {
         rows.push(StepRow::note(
@@ -371,14 +371,7 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
 
 /// Ids of which any will do: `1, 2 or 3`.
 fn join_or(all: &[i32]) -> String {
-    const MAX_LISTED: usize = 5;
-    match all {
-        [others @ .., last] if (2..=MAX_LISTED).contains(&all.len()) => {
-            let others: Vec<String> = others.iter().map(i32::to_string).collect();
-            format!("{} or {last}", others.join(", "))
-        }
-        _ => join_and(all),
-    }
+    join_and(all).replace(" and ", " or ")
 }
 
 fn quorum_row(voters: &RemainingVoters) -> StepRow {

@@ -2,7 +2,7 @@
 
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::text::{
-    HumanTime, ShortForm, Thousands, capitalize, counted, join_all, join_and, join_with_noun,
+    HumanTime, ShortForm, Thousands, capitalize, counted, join_and, join_examples, join_with_noun,
 };
 use crate::plan::Premises;
 use crate::predict::outage::{Impact, Outage, OutageAssumptions, RemainingVoters};
@@ -25,7 +25,7 @@ pub(crate) fn part_name<'a>(outage: &'a Outage<'_>) -> &'a str {
 
 /// For the parts that were named.
 pub(super) fn headline_of_one(outage: &Outage<'_>) -> Headline {
-    let parts = join_all(&outage.failed.requested_names);
+    let parts = join_and(&outage.failed.requested_names);
     let impact = describe_impact(outage);
     let emphasis = if outage.is_harmful() {
         Emphasis::Error
@@ -185,7 +185,7 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
             Impact::PossibleLoss => {
                 let affected = outage.affected_partitions.iter().filter(|it| it.impact == *impact);
                 let names = affected.map(|it| format!("{}-{}", it.topic.name(), it.partition.id()));
-                format!("messages in {} could be lost", join_and(names))
+                format!("messages in {} could be lost", join_examples(names))
             }
             Impact::UnderMinIsr => format!("{partitions} would reject writes with acks=all"),
             Impact::PossiblyUnderMinIsr => {

@@ -3,7 +3,7 @@
 use super::request_wording::{describe_condition, format_nodes_with_configs};
 use super::row::StepRow;
 use crate::base::answer::Emphasis;
-use crate::base::text::{Thousands, join_all, join_and, join_with_noun};
+use crate::base::text::{Thousands, join_and, join_examples, join_with_noun};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::plan::upgrade::{Preflight, VariantVerdict};
 use crate::predict::upgrade::{
@@ -62,8 +62,11 @@ pub(crate) fn refused_config_rows(preflight: &Preflight) -> Vec<StepRow> {
             }));
         }
         let setting = if value.is_empty() { key.clone() } else { format!("{key}={value}") };
-        let source =
-            if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
+        let source = if files.is_empty() {
+            "its server.properties".to_owned()
+        } else {
+            join_examples(&files)
+        };
         let nodes = format_nodes_with_configs(&problems);
         let reason = reason.as_deref().unwrap_or_default();
         let message = if problems.iter().all(|problem| problem.is_about_whole_file) {
@@ -88,7 +91,7 @@ fn gain_and_loss_rows(preflight: &Preflight) -> Vec<StepRow> {
 
     let capabilities = Vec::from_iter(losses.iter().flat_map(|loss| &loss.capabilities));
     if !capabilities.is_empty() {
-        rows.push(StepRow::note(&format!("You would lose {}", join_all(capabilities))));
+        rows.push(StepRow::note(&format!("You would lose {}", join_and(capabilities))));
     }
     for lost in losses.iter().flat_map(|loss| &loss.objects) {
         let text =

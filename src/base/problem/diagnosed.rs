@@ -3,8 +3,10 @@
 use super::{Code, Defect, Fix, Severity, StartupEffect, Subject, SubjectId, Subjects};
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
+use crate::base::text::ShortForm;
 use std::borrow::{Borrow, BorrowMut};
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::hash::Hash;
 use std::ops::{Deref, DerefMut};
 
@@ -31,6 +33,8 @@ pub struct Problem {
     pub notes: Vec<Note>,
     /// Suggested fixes, starting with those that lose no data.
     pub fixes: Vec<Fix>,
+    /// How a page without `-v` shortens the long lists in its texts.
+    pub(crate) short_forms: Vec<ShortForm>,
 }
 
 /// A further fact about a problem, in complete sentences.
@@ -74,6 +78,7 @@ impl Problem {
             consequences: Vec::new(),
             notes: Vec::new(),
             fixes: Vec::new(),
+            short_forms: Vec::new(),
             faulty_nodes: Vec::new(),
             is_before_shutdown: false,
             endangers_start: false,
@@ -120,6 +125,13 @@ impl Problem {
     pub(crate) fn note(mut self, text: impl Into<String>) -> Self {
         self.notes.push(Note::Remark(text.into()));
         self
+    }
+
+    /// Adds a remark that has these names between `lead` and `tail`.
+    pub(crate) fn add_listing(&mut self, lead: &str, names: &[impl Display], tail: &str) {
+        let list = ShortForm::of_names(names);
+        self.notes.push(Note::Remark(format!("{lead}{}{tail}", list.full())));
+        self.short_forms.push(list);
     }
 
     /// Whether it stands for the same fault in each of its subjects, which have places of their

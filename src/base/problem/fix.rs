@@ -19,8 +19,8 @@ pub struct Fix {
     pub timing: Option<Timing>,
     /// The broker configs that it changes, so that the state after it can be checked.
     pub config_edits: Vec<ConfigEdit>,
-    /// How a page without `-v` shortens a long list in its text.
-    pub(crate) short_form: Option<ShortForm>,
+    /// How a page without `-v` shortens the long lists in its text.
+    pub(crate) short_forms: Vec<ShortForm>,
 }
 
 /// A change to one broker config.
@@ -551,16 +551,14 @@ impl Fix {
     }
 
     /// Declares a part of its text that can be shortened.
-    pub(crate) fn with_short_form(self, short_form: ShortForm) -> Self {
-        Self { short_form: Some(short_form), ..self }
+    pub(crate) fn with_short_form(mut self, short_form: ShortForm) -> Self {
+        self.short_forms.push(short_form);
+        self
     }
 
-    /// Applies its short form to a sentence that contains [`Self::text`].
+    /// Applies its short forms to a sentence that contains [`Self::text`].
     pub(crate) fn shorten(&self, text: String, detail: Detail) -> String {
-        match &self.short_form {
-            Some(short_form) => short_form.apply(&text, detail),
-            None => text,
-        }
+        detail.shorten(text, &self.short_forms)
     }
 
     /// A sentence for a page to show in its place, if there is nothing to do as yet.
@@ -574,7 +572,7 @@ impl Fix {
 
 impl From<FixAction> for Fix {
     fn from(action: FixAction) -> Self {
-        Self { action, when: None, timing: None, config_edits: Vec::new(), short_form: None }
+        Self { action, when: None, timing: None, config_edits: Vec::new(), short_forms: Vec::new() }
     }
 }
 

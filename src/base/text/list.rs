@@ -1,7 +1,8 @@
 //! Lists in sentences, and what becomes of a long one.
 //!
 //! A text is written once, with its lists in full, and that is what JSON and `-v` show. A
-//! [`ShortForm`] beside it says how a page without `-v` shortens one part of it.
+//! [`ShortForm`] beside it says how a page without `-v` shortens one part of it. Only a sentence
+//! whose items are listed elsewhere in the answer may settle for [`join_examples`].
 
 use super::amount::{Thousands, counted};
 use std::collections::BTreeSet;
@@ -9,31 +10,13 @@ use std::fmt;
 
 /// The most items of a list that is not long.
 pub(crate) const MAX_LISTED: usize = 5;
+/// How many items stand for a long list.
+const EXAMPLE_COUNT: usize = 3;
+/// The most names in the full form of a [`ShortForm`]. A cluster can have millions of partitions.
+const MAX_NAMES: usize = 1000;
 
-/// Formats `1, 2 and 3`, or above five items `1, 2, 3 and 9 more`.
+/// `1, 2 and 3`, with every item.
 pub(crate) fn join_and(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
-    const LISTED_IF_MORE: usize = 3;
-    let mut items = items.into_iter().fuse();
-    let listed: Vec<String> =
-        items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
-    match items.count() {
-        0 => join_all(listed),
-        more => {
-            let omitted = Thousands((more + MAX_LISTED - LISTED_IF_MORE) as u64);
-            format!("{} and {omitted} more", listed[..LISTED_IF_MORE].join(", "))
-        }
-    }
-}
-
-/// `broker 1`, or `brokers 1 and 2`. A long list is `brokers 1-22 and 24-36` if a few ranges have
-/// all of it, and is otherwise cut.
-pub(crate) fn join_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
-    let list = join_as_ranges(items).unwrap_or_else(|| join_and(items));
-    format!("{noun}{} {list}", if items.len() == 1 { "" } else { "s" })
-}
-
-/// Like [`join_and`], but never cut. For instructions, which cannot be followed with "and 9 more".
-pub(crate) fn join_all(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
     let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     match items.as_slice() {
         [] => String::new(),
@@ -42,17 +25,54 @@ pub(crate) fn join_all(items: impl IntoIterator<Item = impl fmt::Display>) -> St
     }
 }
 
-/// Like [`join_with_noun`], but with every item.
-pub(crate) fn join_all_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
-    format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_all(items))
+/// `broker 1`, `brokers 1 and 2`, or for a long list `brokers 1-22 and 24-36`. It has every item.
+pub(crate) fn join_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
+    with_noun(noun, items.len(), &join_and(merge_ranges(items)))
 }
 
-/// `1-22 and 24-36`. `None` unless the items are a long list of IDs that a few ranges cover.
-fn join_as_ranges(items: &[impl fmt::Display]) -> Option<String> {
-    if items.len() <= MAX_LISTED {
-        return None;
+/// Like [`join_with_noun`], but without ranges. For the nodes that a step acts on.
+pub(crate) fn join_all_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
+    with_noun(noun, items.len(), &join_and(items))
+}
+
+/// `a, b and c`, or above five items `a, b, c and 9 more`. Never for what a step acts on.
+pub(crate) fn join_examples(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
+    join_first(items, MAX_LISTED, EXAMPLE_COUNT)
+}
+
+/// [`join_with_noun`] if that is short, and otherwise the noun with [`join_examples`].
+pub(crate) fn join_examples_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
+    let parts = merge_ranges(items);
+    let list = if parts.len() <= MAX_LISTED { join_and(parts) } else { join_examples(items) };
+    with_noun(noun, items.len(), &list)
+}
+
+/// All items if there are at most `max`, and otherwise the first `kept` and a count of the others.
+fn join_first(
+    items: impl IntoIterator<Item = impl fmt::Display>,
+    max: usize,
+    kept: usize,
+) -> String {
+    let mut items = items.into_iter().fuse();
+    let listed: Vec<String> = items.by_ref().take(max).map(|item| item.to_string()).collect();
+    match items.count() {
+        0 => join_and(listed),
+        more => {
+            let omitted = Thousands((more + max - kept) as u64);
+            format!("{} and {omitted} more", listed[..kept].join(", "))
+        }
     }
-    let ids: Vec<u64> = items.iter().map(|it| parse_id(&it.to_string())).collect::<Option<_>>()?;
+}
+
+fn with_noun(noun: &str, count: usize, list: &str) -> String {
+    format!("{noun}{} {list}", if count == 1 { "" } else { "s" })
+}
+
+/// The items as text. In a long list of IDs, three or more in a row become one: `1-22`.
+fn merge_ranges(items: &[impl fmt::Display]) -> Vec<String> {
+    let texts = Vec::from_iter(items.iter().map(ToString::to_string));
+    let ids: Option<Vec<u64>> = texts.iter().map(|text| parse_id(text)).collect();
+    let Some(ids) = ids.filter(|ids| ids.len() > MAX_LISTED) else { return texts };
 
     let mut parts = Vec::new();
     for run in ids.chunk_by(|id, next| id.checked_add(1) == Some(*next)) {
@@ -61,7 +81,7 @@ fn join_as_ranges(items: &[impl fmt::Display]) -> Option<String> {
             _ => parts.extend(run.iter().map(u64::to_string)),
         }
     }
-    (parts.len() <= MAX_LISTED).then(|| join_all(parts))
+    parts
 }
 
 /// `None` for a name such as `007`, which a range would spell differently.
@@ -83,6 +103,16 @@ pub(crate) enum Detail {
 impl Detail {
     pub(crate) fn from_verbose(is_verbose: bool) -> Self {
         if is_verbose { Self::Full } else { Self::Brief }
+    }
+
+    /// Shortens these parts of `text`. A text that no longer has one stays as it is, so rewording a
+    /// step cannot lose its guard.
+    pub(crate) fn shorten<'a>(
+        self,
+        text: String,
+        parts: impl IntoIterator<Item = &'a ShortForm>,
+    ) -> String {
+        parts.into_iter().fold(text, |text, part| text.replacen(&part.full, &part.text(self), 1))
     }
 }
 
@@ -113,7 +143,7 @@ impl ShortForm {
     /// short. `ids` are sorted, and `all` is empty if it is unknown which others there are.
     pub(crate) fn of_ids<T: fmt::Display + Ord>(noun: &str, ids: &[T], all: &[T]) -> Self {
         let full = join_all_with_noun(noun, ids);
-        if ids.len() <= MAX_LISTED || join_as_ranges(ids).is_some() {
+        if merge_ranges(ids).len() <= MAX_LISTED {
             return Self::equivalent(full, join_with_noun(noun, ids));
         }
 
@@ -125,14 +155,15 @@ impl ShortForm {
         } else if others.is_empty() {
             Self::equivalent(full, format!("all {noun}s"))
         } else {
-            Self::equivalent(full, format!("all {noun}s except {}", join_all(others)))
+            Self::equivalent(full, format!("all {noun}s except {}", join_and(others)))
         }
     }
 
     /// `clicks, orders, payments and 9 more`.
     pub(crate) fn of_names(names: &[impl fmt::Display]) -> Self {
         let hides_items = names.len() > MAX_LISTED;
-        Self { full: join_all(names), short: join_and(names), hides_items }
+        let full = join_first(names, MAX_NAMES, MAX_NAMES);
+        Self { full, short: join_examples(names), hides_items }
     }
 
     /// The part as it is written into its text.
@@ -154,12 +185,6 @@ impl ShortForm {
             (Detail::Overview, true) => format!("{} (`kraftlens audit -v` lists them)", self.short),
         }
     }
-
-    /// Shortens the part within `text`. A text that no longer has it stays as it is, so rewording
-    /// a step cannot lose its guard.
-    pub(crate) fn apply(&self, text: &str, detail: Detail) -> String {
-        text.replacen(&self.full, &self.text(detail), 1)
-    }
 }
 
 #[cfg(test)]
@@ -167,21 +192,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_above_five_are_cut() {
-        assert_eq!(join_and(1..=5), "1, 2, 3, 4 and 5");
-        assert_eq!(join_and(1..=6), "1, 2, 3 and 3 more");
-        assert_eq!(join_and(1..=1203), "1, 2, 3 and 1,200 more");
-        assert_eq!(join_all(1..=6), "1, 2, 3, 4, 5 and 6");
+    fn only_examples_are_cut() {
+        assert_eq!(join_examples(1..=5), "1, 2, 3, 4 and 5");
+        assert_eq!(join_examples(1..=6), "1, 2, 3 and 3 more");
+        assert_eq!(join_examples(1..=1203), "1, 2, 3 and 1,200 more");
+        assert_eq!(join_and(1..=6), "1, 2, 3, 4, 5 and 6");
+
+        let odd = [1, 3, 5, 7, 9, 11];
+        assert_eq!(join_examples_with_noun("node", &odd), "nodes 1, 3, 5 and 3 more");
+        assert_eq!(join_with_noun("node", &odd), "nodes 1, 3, 5, 7, 9 and 11");
     }
 
     #[test]
-    fn many_ids_become_ranges_if_those_are_few() {
+    fn many_ids_become_ranges() {
         assert_eq!(join_with_noun("node", &[1, 2, 3, 4, 5]), "nodes 1, 2, 3, 4 and 5");
         assert_eq!(join_with_noun("node", &[1, 2, 3, 5, 6, 9]), "nodes 1-3, 5, 6 and 9");
-        assert_eq!(join_with_noun("node", &[1, 3, 5, 7, 9, 11]), "nodes 1, 3, 5 and 3 more");
+        assert_eq!(join_examples_with_noun("node", &[1, 2, 3, 4, 5, 9]), "nodes 1-5 and 9");
 
         let names = ["01", "02", "03", "04", "05", "06"];
-        assert_eq!(join_with_noun("topic", &names), "topics 01, 02, 03 and 3 more");
+        assert_eq!(join_with_noun("topic", &names), "topics 01, 02, 03, 04, 05 and 06");
+    }
+
+    #[test]
+    fn even_the_full_form_of_a_huge_list_is_bounded() {
+        let list = ShortForm::of_names(&Vec::from_iter(1..=100_000));
+        assert!(list.full().ends_with(", 999, 1000 and 99,000 more"));
+        assert_eq!(list.text(Detail::Brief), "1, 2, 3 and 99,997 more (-v lists them)");
     }
 
     #[test]
@@ -200,8 +236,9 @@ mod tests {
     fn only_the_part_of_a_text_is_shortened() {
         let list = ShortForm::of_ids("node", &[1, 2, 3, 4, 5, 6], &[]);
         let text = format!("wait for {}, then start node 7", list.full());
-        assert_eq!(list.apply(&text, Detail::Brief), "wait for nodes 1-6, then start node 7");
-        assert_eq!(list.apply(&text, Detail::Full), text);
-        assert_eq!(list.apply("start node 7", Detail::Brief), "start node 7");
+        let shorten = |text: &str, detail: Detail| detail.shorten(text.to_owned(), [&list]);
+        assert_eq!(shorten(&text, Detail::Brief), "wait for nodes 1-6, then start node 7");
+        assert_eq!(shorten(&text, Detail::Full), text);
+        assert_eq!(shorten("start node 7", Detail::Brief), "start node 7");
     }
 }

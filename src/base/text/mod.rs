@@ -31,7 +31,8 @@ pub use glob::GlobPattern;
 pub(crate) use java::double::JavaDouble;
 pub(crate) use java::order::{java_cmp, java_hash, lexicographic_sort_key, sort_like_hash_map};
 pub(crate) use list::{
-    Detail, MAX_LISTED, ShortForm, join_all, join_all_with_noun, join_and, join_with_noun,
+    Detail, MAX_LISTED, ShortForm, join_all_with_noun, join_and, join_examples,
+    join_examples_with_noun, join_with_noun,
 };
 pub(crate) use named::named;
 pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence, without_errno};

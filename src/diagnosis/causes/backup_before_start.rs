@@ -3,7 +3,7 @@
 
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, Precaution};
-use crate::base::text::{join_all, join_all_with_noun};
+use crate::base::text::{join_all_with_noun, join_and};
 use crate::image::Image;
 use crate::model::availability::{PendingTruncation, ReplicaKey};
 use itertools::Itertools as _;
@@ -84,7 +84,7 @@ pub(crate) fn name_backup_contents(partitions: &BTreeSet<(&str, i32)>) -> String
     if names.is_empty() {
         return "the log directories".to_owned();
     }
-    join_all(names)
+    join_and(names)
 }
 
 fn list_backup_contents(partitions: &BTreeSet<(&str, i32)>) -> Vec<String> {

@@ -4,7 +4,7 @@ use super::voter_addresses::check_addresses;
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{join_and, join_with_noun};
+use crate::base::text::{ShortForm, join_with_noun};
 use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
 use crate::diagnosis::rules::framework::{Rule, Violations};
 use crate::diagnosis::rules::static_configs::{
@@ -229,7 +229,9 @@ pub(super) fn check_voters_without_nodes(
         options.set_server_properties(Some((*file).clone()));
 
         if let Some(mut problem) = check_file_without_node(&static_voters::RULE, state, &options) {
-            problem.summary = format!("in {}, {}", join_paths(&files), problem.summary);
+            let paths = list_paths(&files);
+            problem.summary = format!("in {}, {}", paths.full(), problem.summary);
+            problem.short_forms.push(paths);
             problem.location = Location::file(&*file.path);
             problem.add_identifying_facts(&voters);
             problems.push(problem);
@@ -250,19 +252,20 @@ fn group_by_voters(files: &[ServerProperties]) -> BTreeMap<BTreeSet<i32>, Vec<&S
     files_by_voters
 }
 
-fn join_paths(files: &[&ServerProperties]) -> String {
-    join_and(files.iter().map(|file| file.path.display()))
+fn list_paths(files: &[&ServerProperties]) -> ShortForm {
+    ShortForm::of_names(&Vec::from_iter(files.iter().map(|file| file.path.display())))
 }
 
 /// A warning, since the files may be for different clusters.
 fn check_distinct_ids(files: &[ServerProperties]) -> Option<Problem> {
     let id = files.iter().filter_map(ServerProperties::node_id).duplicates().next()?;
     let sharing = files.iter().filter(|file| file.node_id() == Some(id));
-    let paths = join_and(sharing.map(|file| file.path.display()));
+    let paths = list_paths(&Vec::from_iter(sharing));
 
-    let summary = format!("node.id is {id} in {paths}");
+    let summary = format!("node.id is {id} in {}", paths.full());
     let fix = Fix::new("give each node its own node.id, and check one cluster at a time");
-    let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
+    let mut problem = Problem::without_location(config_mismatch::RULE.code(), summary);
+    problem.short_forms.push(paths);
     Some(problem.about_setting("node.id").severity(Severity::Warning).fix(fix))
 }
 
@@ -275,7 +278,9 @@ fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
 
     let lists = files_by_voters
         .iter()
-        .map(|(voters, files)| format!("{} in {}", voters.iter().join(","), join_paths(files)))
+        .map(|(voters, files)| {
+            format!("{} in {}", voters.iter().join(","), list_paths(files).full())
+        })
         .join(", but ");
     let summary = format!("{STATIC_VOTERS_KEY} has the IDs {lists}");
     let fix = Fix::new(
@@ -283,7 +288,8 @@ fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
          have already run with different lists, they may be separate clusters, which cannot be \
          joined: pass their log directories first",
     );
-    let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
+    let mut problem = Problem::without_location(config_mismatch::RULE.code(), summary);
+    problem.short_forms.extend(files_by_voters.values().map(|files| list_paths(files)));
     Some(problem.about_setting(STATIC_VOTERS_KEY).severity(Severity::Warning).fix(fix))
 }
 
@@ -303,9 +309,7 @@ fn find_not_checked(files: &[ServerProperties]) -> Vec<NotChecked> {
         entries.push(NotChecked::new(Unchecked::Environment, "the JAAS file"));
     }
     let hidden: Vec<_> = files.iter().flat_map(hidden_keys).unique().collect();
-    if !hidden.is_empty() {
-        entries.push(NotChecked::new(Unchecked::ConfigValues, join_and(hidden)));
-    }
+    entries.extend(NotChecked::listing(Unchecked::ConfigValues, "", &hidden, ""));
     entries
 }
 

@@ -6,8 +6,7 @@ use super::mistyped_log_dirs::check_log_dirs_exist;
 use super::undeleted_topic::explain_failed_starts;
 use super::unmatched_config::check_unmatched_configs;
 use super::voter_addresses::check_voter_addresses;
-use crate::base::problem::{Code, Note, Problem, Severity};
-use crate::base::text::join_and;
+use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::node_files::liveness::find_leaderless_nodes;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
@@ -71,8 +70,8 @@ fn merge_ignored_voter_lists(cluster: &Cluster, causes: &mut Vec<Cause>) {
 
     let mut files = cluster.server_properties(&[]);
     files.retain(|file| file.static_voters().is_ok_and(|voters| !voters.is_empty()));
-    let paths = join_and(files.iter().map(|file| file.path.display()));
-    merged.problem.notes.push(Note::Remark(format!("it is set in {paths}")));
+    let paths = Vec::from_iter(files.iter().map(|file| file.path.display()));
+    merged.problem.add_listing("it is set in ", &paths, "");
 }
 
 /// Completes a problem with what a rule cannot see in the metadata.

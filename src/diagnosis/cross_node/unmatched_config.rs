@@ -2,7 +2,7 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
-use crate::base::text::join_and;
+use crate::base::text::{MAX_LISTED, join_and, join_examples};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, Node, NodeIndex, has_registered_address, is_addressed_like};
 use crate::log::ServerProperties;
@@ -79,11 +79,15 @@ fn check_shared_id(cluster: &Cluster) -> Option<Cause> {
     }
 
     let location = Location::file(&*sharing.last()?.path);
-    let paths = join_and(sharing.iter().map(|file| file.path.display()));
-    let summary = format!("no file has the node's ID, but node.id is {shared} in {paths}");
+    let paths = Vec::from_iter(sharing.iter().map(|file| file.path.display()));
+    let examples = join_examples(&paths);
+    let summary = format!("no file has the node's ID, but node.id is {shared} in {examples}");
     let fix = Fix::new("check which host each file is from, and pass one file per node");
-    let problem = Problem::new(Code::SERVER_PROPERTIES, location, summary)
+    let mut problem = Problem::new(Code::SERVER_PROPERTIES, location, summary)
         .severity(Severity::Warning)
         .note("Kafka would refuse to start a node whose file has the ID of another.");
+    if paths.len() > MAX_LISTED {
+        problem = problem.note(format!("The files are {}.", join_and(&paths)));
+    }
     Some(Cause::new(problem.about_setting("node.id").fix(fix), Scope::Node, lacking))
 }

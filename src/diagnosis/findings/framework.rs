@@ -10,7 +10,8 @@ pub(super) use crate::base::problem::{
     CausedBy, Code, CodeHelp, Downtime, Fix, FixAction, Problem, Severity, Subject, SubjectId,
 };
 pub(super) use crate::base::text::{
-    HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
+    HumanTime, ShortForm, Thousands, counted, join_all_with_noun, join_and, join_examples,
+    join_examples_with_noun, join_with_noun,
 };
 pub(super) use crate::diagnosis::Scope;
 pub(super) use crate::evidence::{Cluster, NodeIndex};

@@ -252,7 +252,7 @@ impl Report for IncompleteReplicas {
         let listed = listed.map(PartitionOutcome::to_subject).collect();
         problem.subjects = Subjects { count: self.partitions.len() as u64, listed };
         problem.fixes = [self.urgent_fixes(cluster), self.fixes()].concat();
-        problem.notes.extend(self.describe_last_copies());
+        self.note_last_copies(&mut problem);
         let mut topics = self.partitions.iter().map(|partition| &partition.topic);
         if self.harm != Harm::None && topics.any(|topic| topic == "__transaction_state") {
             problem.notes.push(Note::Remark(HANGING_TRANSACTIONS.to_owned()));
@@ -463,18 +463,14 @@ impl IncompleteReplicas {
     }
 
     /// Says why a broker whose own replicas are fine must stay down.
-    fn describe_last_copies(&self) -> Option<Note> {
+    fn note_last_copies(&self, problem: &mut Problem) {
         let endangered = self.partitions.iter().filter(|it| !it.endangered().is_empty());
-        let copies: Vec<_> = endangered.flat_map(|it| &it.last_copies).collect();
-        if copies.is_empty() {
-            return None;
+        let copies = endangered.flat_map(|it| &it.last_copies);
+        let paths = Vec::from_iter(copies.map(|(_, path)| path.display()));
+        if !paths.is_empty() {
+            let deletion = ". Kafka deletes *-delete directories shortly after startup.";
+            problem.add_listing("Some of these messages are only in ", &paths, deletion);
         }
-        let text = format!(
-            "Some of these messages are only in {}. Kafka deletes *-delete directories shortly \
-             after startup.",
-            join_and(copies.iter().map(|(_, path)| path.display()))
-        );
-        Some(Note::Remark(text))
     }
 
     fn describe_holders(&self) -> String {

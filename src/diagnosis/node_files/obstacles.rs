@@ -1,7 +1,7 @@
 //! Adds advice to what keeps a node from starting.
 
 use crate::base::problem::{Code, Command, Defect, Fix, Problem};
-use crate::base::text::{join_all, join_with_noun};
+use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::log_dirs::{DirName, LogDir, METADATA_TOPIC};
 use crate::evidence::{Cluster, Node};
 use crate::log::file_name;
@@ -76,7 +76,7 @@ fn advise_on_nested_dir(
             topics.insert(topic.to_owned());
         }
     }
-    let mut clear = format!("take {} out of the log directory", join_all(&outer.unexpected_dirs));
+    let mut clear = format!("take {} out of the log directory", join_and(&outer.unexpected_dirs));
     if !topics.is_empty() {
         let topics = join_with_noun("topic", &Vec::from_iter(topics));
         clear += &format!(". The node then starts without {topics}");

@@ -122,12 +122,23 @@ impl NotChecked {
         Self { kind, phrase: format!("{lead}{}", ending.full()), short_form: Some(ending) }
     }
 
+    /// An entry whose phrase has these names between `lead` and `tail`. `None` without any.
+    pub(crate) fn listing(
+        kind: Unchecked,
+        lead: &str,
+        names: &[impl fmt::Display],
+        tail: &str,
+    ) -> Option<Self> {
+        if names.is_empty() {
+            return None;
+        }
+        let list = ShortForm::of_names(names);
+        Some(Self { kind, phrase: format!("{lead}{}{tail}", list.full()), short_form: Some(list) })
+    }
+
     /// Its phrase, as a page shows it.
     pub(crate) fn text(&self, detail: Detail) -> String {
-        match &self.short_form {
-            Some(short_form) => short_form.apply(&self.phrase, detail),
-            None => self.phrase.clone(),
-        }
+        detail.shorten(self.phrase.clone(), &self.short_form)
     }
 
     /// A noun phrase, or a clause that begins with "whether".

@@ -11,7 +11,7 @@ use super::proof::{Proof, find_nodes_with_absent_log_dirs};
 use super::rule_runner::{Audit, skipped_rules};
 use crate::base::problem::{Code, Defect};
 use crate::base::text::{
-    ByteSize, ShortForm, Thousands, capitalize, join_all, join_and, join_with_noun,
+    ByteSize, ShortForm, Thousands, capitalize, join_and, join_examples, join_with_noun,
 };
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{
@@ -109,7 +109,7 @@ pub(super) fn describe_unchecked_data(cluster: &Cluster) -> Option<[String; 2]> 
     let them = if is_one { "it" } else { "them" };
 
     if !unreadable_dirs.is_empty() {
-        let names = join_and(unreadable_dirs.iter().map(|dir| file_name(dir)).unique());
+        let names = join_examples(unreadable_dirs.iter().map(|dir| file_name(dir)).unique());
         let fact = format!("{brokers} did not shut down cleanly, and {names} could not be read.");
         let advice = format!(
             "If {machine} crashed or lost power, check a readable copy without links (`cp -RL`) \
@@ -170,15 +170,13 @@ fn find_open_questions(cluster: &Cluster, outcome: &Outcome) -> Vec<NotChecked> 
             "whether the archive's ._* files are on the node too (Kafka would not start with them)";
         entries.push(NotChecked::new(Unchecked::FileSystem, phrase));
     }
-    if !cluster.unopened_archives.is_empty() {
-        let paths = join_and(cluster.unopened_archives.iter().map(|path| path.display()));
-        let phrase = format!("{paths} (not unpacked, because the node is running)");
-        entries.push(NotChecked::new(Unchecked::SpareCopies, phrase));
-    }
+    let archives = Vec::from_iter(cluster.unopened_archives.iter().map(|path| path.display()));
+    let why = " (not unpacked, because the node is running)";
+    entries.extend(NotChecked::listing(Unchecked::SpareCopies, "", &archives, why));
+    entries.extend(describe_choice_of_copies(cluster));
+    entries.extend(describe_unsearched_copies(cluster, outcome));
 
     let optional = [
-        (Unchecked::ChoiceOfCopies, describe_choice_of_copies(cluster)),
-        (Unchecked::SpareCopies, describe_unsearched_copies(cluster, outcome)),
         (Unchecked::QuorumAddresses, describe_unknown_addresses(cluster)),
         (Unchecked::UnreadablePartitions, unseen_link_targets(cluster)),
     ];
@@ -204,22 +202,20 @@ fn has_packed_apple_doubles(node: &Node) -> bool {
 fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<NotChecked> {
     let mut entries = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        let checks = only_with_verbose(&join_all(CHECKS_SKIPPED_IF_MASKED));
+        let checks = only_with_verbose(&join_and(CHECKS_SKIPPED_IF_MASKED));
         entries.push(NotChecked::ending_in(Unchecked::MaskedRecords, "masked values", checks));
     }
 
     let skipped = skipped_rules(audit.audited_state());
     if !skipped.is_empty() {
         let lead = "values before the oldest snapshot";
-        let checks = only_with_verbose(&join_all(skipped));
+        let checks = only_with_verbose(&join_and(skipped));
         entries.push(NotChecked::ending_in(Unchecked::ExpiredRecords, lead, checks));
     }
 
-    let unknown = unknown_config_keys(cluster);
-    if !unknown.is_empty() {
-        let phrase = format!("{} in server.properties", join_and(unknown));
-        entries.push(NotChecked::new(Unchecked::ConfigValues, phrase));
-    }
+    let keys = Vec::from_iter(unknown_config_keys(cluster));
+    let place = " in server.properties";
+    entries.extend(NotChecked::listing(Unchecked::ConfigValues, "", &keys, place));
 
     let configs = Vec::from_iter(cluster.nodes.iter().filter_map(|node| node.config.as_ref()));
     if configs.iter().any(|file| has_tls_listener(file)) {
@@ -393,7 +389,7 @@ fn unseen_nodes_and_log_dirs(
 }
 
 /// Names the directories that were taken for the current ones, where no `log.dirs` shows it.
-fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
+fn describe_choice_of_copies(cluster: &Cluster) -> Option<NotChecked> {
     let is_guess = |index: NodeIndex| {
         let node = &cluster.nodes[index];
         let has_rival = cluster.node_indexes().any(|other| {
@@ -411,21 +407,17 @@ fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
     let mut guessed = cluster.one_copy_per_node();
     guessed.retain(|&index| is_guess(index) || cluster.is_taken_for_restored(index));
 
-    if !guessed.is_empty() {
-        let paths = join_and(guessed.iter().map(|&index| cluster.nodes[index].path().display()));
-        Some(format!(
-            "whether Kafka uses {paths} or another copy (to confirm, pass only the directories in \
-             log.dirs)"
-        ))
-    } else if cluster.is_series() {
-        Some("the current log directories (only the newest copy of each node was checked)".into())
-    } else {
-        None
+    if guessed.is_empty() && cluster.is_series() {
+        let phrase = "the current log directories (only the newest copy of each node was checked)";
+        return Some(NotChecked::new(Unchecked::ChoiceOfCopies, phrase));
     }
+    let paths = Vec::from_iter(guessed.iter().map(|&index| cluster.nodes[index].path().display()));
+    let tail = " or another copy (to confirm, pass only the directories in log.dirs)";
+    NotChecked::listing(Unchecked::ChoiceOfCopies, "whether Kafka uses ", &paths, tail)
 }
 
 /// Only the directories that Kafka would use are searched for the messages that a replica lacks.
-fn describe_unsearched_copies(cluster: &Cluster, outcome: &Outcome) -> Option<String> {
+fn describe_unsearched_copies(cluster: &Cluster, outcome: &Outcome) -> Option<NotChecked> {
     let mut paths = Vec::new();
     for node in &cluster.nodes {
         paths.extend(node.unconfigured_dirs.iter().map(|dir| dir.display()));
@@ -434,10 +426,8 @@ fn describe_unsearched_copies(cluster: &Cluster, outcome: &Outcome) -> Option<St
     if replicas.any(|(_, replica)| !replica.is_harmless() && replica.newer_backup.is_none()) {
         paths.extend(cluster.unused_data_disks().iter().map(|disk| disk.path.display()));
     }
-    if paths.is_empty() {
-        return None;
-    }
-    Some(format!("the copies of partitions in {} (not searched for messages)", join_and(paths)))
+    let lead = "the copies of partitions in ";
+    NotChecked::listing(Unchecked::SpareCopies, lead, &paths, " (not searched for messages)")
 }
 
 /// Such a segment counts as missing, but its messages may be on a disk that is not mounted.

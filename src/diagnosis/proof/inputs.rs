@@ -2,7 +2,7 @@
 //! seen with them.
 
 use super::{MissingProof, Proven};
-use crate::base::text::join_and;
+use crate::base::text::{join_and, join_examples};
 use crate::evidence::{Cluster, Fit, Node, NodeIndex, PackedDoubt};
 use crate::predict::UnknownReason;
 
@@ -28,13 +28,13 @@ fn nodes_where(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<Node
 fn check_configs(cluster: &Cluster) -> Proven<()> {
     let doubt = MissingProof::new(UnknownReason::IgnoredConfigs);
     if !cluster.ignored_configs.is_empty() {
-        let paths = join_and(cluster.ignored_configs.iter().map(|file| file.path.display()));
-        return Err(doubt.listed_as(format!("whether a node runs with {paths}")).settled_by(
-            format!(
-                "pass each node's file with --server-properties, or move away those that no node \
-             uses: {paths}"
-            ),
-        ));
+        let paths = Vec::from_iter(cluster.ignored_configs.iter().map(|file| file.path.display()));
+        let entry = format!("whether a node runs with {}", join_examples(&paths));
+        return Err(doubt.listed_as(entry).settled_by(format!(
+            "pass each node's file with --server-properties, or move away those that no node \
+             uses: {}",
+            join_and(&paths)
+        )));
     }
 
     let packed = nodes_where(cluster, |node| node.was_packed_with(PackedDoubt::IgnoredConfig));

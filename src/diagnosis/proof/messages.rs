@@ -1,7 +1,9 @@
 //! The proofs that a start removes no message in a way that the simulation leaves out.
 
 use super::{MissingProof, Proven};
-use crate::base::text::{Thousands, counted, join_all_with_noun, join_and, join_with_noun};
+use crate::base::text::{
+    Thousands, counted, join_all_with_noun, join_examples, join_examples_with_noun, join_with_noun,
+};
 use crate::diagnosis::name_backup_contents;
 use crate::predict::{ExposedTail, Removal, RemovalCause, RiskyFile, UnknownReason};
 use itertools::Itertools as _;
@@ -27,7 +29,7 @@ pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
          acks={acks}",
         join_with_noun("broker", &lacking),
         counted(Thousands(count), "message", "messages"),
-        join_and(tails.iter().map(ExposedTail::name))
+        join_examples(tails.iter().map(ExposedTail::name))
     );
     let missing = MissingProof::new(UnknownReason::UncommittedMessages).because(cause);
     if !tails.iter().any(ExposedTail::needs_backup) {
@@ -52,7 +54,7 @@ pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {
 
     let brokers = join_with_noun("broker", &Vec::from_iter(&first.brokers));
     let topics = Vec::from_iter(first.partitions.iter().map(|(topic, _)| topic).dedup());
-    let topics = join_with_noun("topic", &topics);
+    let topics = join_examples_with_noun("topic", &topics);
     let bundle_again = format!("bundle {brokers} again");
     Err(match (&first.cause, first.needs_newer_bundle) {
         (RemovalCause::Retention(setting), true) => MissingProof::new(UnknownReason::Retention)

@@ -57,8 +57,6 @@ pub struct AuditOptions {
     pub max_listed_objects: usize,
     /// Whether to list the partitions of each consequence, at the cost of a pass for each.
     pub lists_counted_partitions: bool,
-    /// Whether a problem names every file that has it, however many there are.
-    pub lists_every_place: bool,
     /// Whether to leave out the pass over the partitions, so that the rules see none.
     pub skips_partitions: bool,
     /// Set if the rules also go by `--assume` and by the output of `kafka-configs.sh`, which prove
@@ -102,7 +100,6 @@ impl Default for AuditOptions {
             baseline: Baseline::default(),
             max_listed_objects: 100,
             lists_counted_partitions: false,
-            lists_every_place: false,
             skips_partitions: false,
             unproven_configs: None,
             ignores_assumptions: false,
@@ -163,7 +160,6 @@ impl AuditOptions {
         context.complete_voter_list = &self.complete_voter_list;
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
-        context.lists_every_place = self.lists_every_place;
         match &self.candidate {
             Some(Candidate::MinIsr(by_leader)) => context.candidate_min_isrs = Some(by_leader),
             Some(Candidate::UncleanElections) => context.unclean_elections.settle_default(true),

@@ -1,8 +1,7 @@
 //! What happened to an object, with the broker IDs kept apart from the words. Messages that differ
 //! only in those IDs can then be merged.
 
-use super::format_ids;
-use crate::base::text::join_and;
+use crate::base::text::{join_examples, join_examples_with_noun};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -73,7 +72,11 @@ impl Message {
             return format!("among {involved} brokers");
         }
         let [from, to] = [&self.from, &self.to].map(|ids| Vec::from_iter(ids.iter().copied()));
-        format!("from {} to {}", format_ids("broker", &from), format_ids("broker", &to))
+        format!(
+            "from {} to {}",
+            join_examples_with_noun("broker", &from),
+            join_examples_with_noun("broker", &to)
+        )
     }
 }
 
@@ -81,7 +84,7 @@ impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let from = Vec::from_iter(self.from.iter().copied());
         let to = Vec::from_iter(self.to.iter().copied());
-        let brokers = |ids: &[i64]| format_ids("broker", ids);
+        let brokers = |ids: &[i64]| join_examples_with_noun("broker", ids);
         match &self.wording {
             Wording::Text(text) => f.write_str(text)?,
             Wording::BeforeBrokers(phrase) => write!(f, "{phrase} {}", brokers(&to))?,
@@ -91,7 +94,9 @@ impl fmt::Display for Message {
                 _ => write!(f, "leaders moved {}", self.describe_route())?,
             },
             Wording::Offline => f.write_str("offline")?,
-            Wording::OnlineAgain => write!(f, "online again, {}", format_ids("leader", &to))?,
+            Wording::OnlineAgain => {
+                write!(f, "online again, {}", join_examples_with_noun("leader", &to))?
+            }
         }
 
         if self.absences.is_empty() {
@@ -99,6 +104,6 @@ impl fmt::Display for Message {
         }
         let causes = self.absences.iter().map(|(id, absence)| format!("broker {id} {absence}"));
         let link = if self.has_mixed_causes { " while" } else { ", because" };
-        write!(f, "{link} {}", join_and(causes))
+        write!(f, "{link} {}", join_examples(causes))
     }
 }

@@ -11,7 +11,9 @@ use super::risk::{PAST_ELECTION_FIELD, restates_values};
 use super::server_properties::SEVERAL_KEYS;
 use super::{Action, AssessedDifference, Difference, ReplicaChange, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
+use crate::base::text::{
+    Thousands, counted, humanize_config_value, join_and, join_examples_with_noun,
+};
 use crate::image::{BrokerList, Image};
 use crate::kafka::codes::{AclResourceType, ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION, NodeRelease};
@@ -608,18 +610,8 @@ pub(super) fn describe_both_ratings(change: &AssessedDifference) -> String {
     format!("{text}, but {} ({}) {condition}", worst.code.level(), worst.code)
 }
 
-/// `broker 2`, `brokers 3 and 1` or `brokers 1-50`.
-pub(crate) fn format_ids(noun: &str, ids: &[i64]) -> String {
-    match ids {
-        [first, _, _, .., last] if ids.iter().copied().eq(*first..=*last) => {
-            format!("{noun}s {first}-{last}")
-        }
-        _ => join_with_noun(noun, ids),
-    }
-}
-
 fn format_brokers(ids: &[i64]) -> String {
-    format_ids("broker", ids)
+    join_examples_with_noun("broker", ids)
 }
 
 /// The ids in a list, sorted and distinct.

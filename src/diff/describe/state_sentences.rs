@@ -2,7 +2,7 @@
 
 use super::Describer;
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, join_all};
+use crate::base::text::{Thousands, join_and};
 use crate::diff::matching::is_unset;
 use crate::diff::selection::compared_kinds;
 use crate::diff::{Action, Difference, Selection, describe_as_sentence};
@@ -128,9 +128,9 @@ fn describe_partition(object: &Object<'_>) -> Option<String> {
     } else {
         format!("leader {}", view.partition.leader())
     };
-    text += &format!("; replicas {}", join_all(view.replicas.iter()));
+    text += &format!("; replicas {}", join_and(view.replicas.iter()));
     if !view.isr.is_empty() {
-        text += &format!("; ISR {}", join_all(view.isr.iter()));
+        text += &format!("; ISR {}", join_and(view.isr.iter()));
     }
     Some(text)
 }

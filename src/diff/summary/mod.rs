@@ -6,12 +6,11 @@ pub(super) use names::has_foldable_name;
 
 use super::describe::message::{Message, Wording};
 use super::describe::{
-    Describer, TOPIC_ROW_RISKS, describe_both_ratings, format_ids, format_subject, kind_nouns,
-    object_name,
+    Describer, TOPIC_ROW_RISKS, describe_both_ratings, format_subject, kind_nouns, object_name,
 };
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::sort::{sort_by, sort_by_key};
-use crate::base::text::{Thousands, join_all, join_all_with_noun};
+use crate::base::text::{Thousands, join_all_with_noun, join_and, join_examples_with_noun};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
 use names::{Fold, Name};
@@ -262,7 +261,7 @@ impl<'a> SummaryBuilder<'a> {
         let risk = first_change.risks.iter().find(|risk| TOPIC_ROW_RISKS.contains(&risk.code));
         let mut message = format!(
             "{} {}",
-            format_ids("partition", &partition_ids),
+            join_examples_with_noun("partition", &partition_ids),
             self.describer.describe_partition_presence(action)
         );
         if let Some(keyed) = risk.filter(|risk| risk.code == RiskCode::KeyedPartitionsAdded) {
@@ -515,6 +514,6 @@ impl Group {
         if self.class.is_about_nodes && self.class.kind == Kind::Config {
             return join_all_with_noun("broker", &names);
         }
-        join_all(names)
+        join_and(names)
     }
 }

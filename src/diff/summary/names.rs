@@ -5,7 +5,7 @@
 
 use super::MAX_LISTED;
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, join_all, join_and};
+use crate::base::text::{Thousands, join_and, join_examples};
 use crate::diff::{AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
@@ -141,7 +141,7 @@ impl Fold {
             }
             _ if is_risky => first_of(MAX_LISTED),
             [first, _, _, ..] if first.len() > LONG_PART_LEN => first_of(1),
-            _ => join_and(parts),
+            _ => join_examples(parts),
         }
     }
 }
@@ -222,7 +222,7 @@ fn list_every_part(parts: &[&str]) -> String {
             _ => items.extend(run.iter().map(ToString::to_string)),
         }
     }
-    join_all(items)
+    join_and(items)
 }
 
 /// Whether `next` is the number after `part`, with the same padding.

@@ -1,7 +1,7 @@
 //! What the nodes of a cluster are called in messages.
 
 use crate::base::ids::NodeId;
-use crate::base::text::{capitalize, join_all, join_all_with_noun, join_and, join_with_noun};
+use crate::base::text::{capitalize, join_all_with_noun, join_and, join_examples, join_with_noun};
 use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
 
@@ -58,12 +58,12 @@ impl Cluster {
         self.names_with_noun("controller", nodes)
     }
 
-    /// Like [`Self::node_names`], for instructions: the list is never cut.
+    /// Like [`Self::node_names`], for instructions: each node is spelled out.
     pub(crate) fn all_node_names(&self, nodes: &[NodeIndex]) -> String {
         match self.sorted_unique_ids(nodes) {
             Some(ids) => join_all_with_noun("node", &ids),
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_all(nodes.iter().map(|&node| self.label_in_sentence(node))),
+            None => join_and(nodes.iter().map(|&node| self.label_in_sentence(node))),
         }
     }
 
@@ -88,7 +88,7 @@ impl Cluster {
         match self.sorted_unique_ids(nodes) {
             Some(ids) => join_with_noun(noun, &ids),
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_and(nodes.iter().map(|&node| self.label_in_sentence(node))),
+            None => join_examples(nodes.iter().map(|&node| self.label_in_sentence(node))),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use crate::base::text::{HumanTime, Thousands, counted, join_and};
-use crate::diff::{Action, describe_setting_change, format_ids};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, join_examples_with_noun};
+use crate::diff::{Action, describe_setting_change};
 use crate::history::durations::Durations;
 use crate::history::events::effects::Effect;
 use crate::history::events::fold::node_id;
@@ -53,13 +53,13 @@ fn list_with_more(names: &[String], count: usize) -> String {
 }
 
 fn format_brokers<'a>(ids: impl IntoIterator<Item = &'a i32>) -> String {
-    format_ids("broker", &Vec::from_iter(ids.into_iter().copied().map(i64::from)))
+    join_examples_with_noun("broker", &Vec::from_iter(ids.into_iter().copied().map(i64::from)))
 }
 
 /// `broker 2`, `brokers 1 and 3` or `brokers 1-50`.
 fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
     let ids: BTreeSet<i64> = events.into_iter().filter_map(node_id).map(i64::from).collect();
-    format_ids(role, &Vec::from_iter(ids))
+    join_examples_with_noun(role, &Vec::from_iter(ids))
 }
 
 impl TopicChange {

@@ -1,6 +1,6 @@
 //! The static configs that the user states with `--assume`.
 
-use crate::base::text::{join_all, join_and};
+use crate::base::text::{join_and, join_examples};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
@@ -40,7 +40,7 @@ impl AssumedConfigs {
     pub(crate) fn describe_used(&self) -> Option<String> {
         let used = self.used();
         // The defaults may have filled in dozens of keys.
-        let list = if self.has_defaults { join_and(&used) } else { join_all(&used) };
+        let list = if self.has_defaults { join_examples(&used) } else { join_and(&used) };
         (!used.is_empty()).then(|| format!("this answer assumes {list} (--assume)"))
     }
 }

@@ -5,7 +5,7 @@ use super::broker_configs::definition;
 use super::resolution::{setting_name, synonyms_of};
 use super::{BrokerConfigs, ConfigChain, ConfigSource, ConfigValue};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{humanize_config_value, join_all, join_with_noun, named};
+use crate::base::text::{humanize_config_value, join_and, join_with_noun, named};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{
     self, ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, ConfigReader, PROTOCOL_MAP_KEY,
@@ -264,7 +264,7 @@ impl BrokerConfigs<'_> {
         }
         match parts.as_slice() {
             [common, others @ ..] if !others.is_empty() => {
-                format!("{}, but {common}", join_all(others))
+                format!("{}, but {common}", join_and(others))
             }
             _ => parts.concat(),
         }

@@ -4,7 +4,7 @@ use super::proof::Check;
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
 use crate::base::text::{
-    MAX_LISTED, ShortForm, Thousands, counted, join_all_with_noun, join_and, join_with_noun,
+    MAX_LISTED, ShortForm, Thousands, counted, join_all_with_noun, join_with_noun,
 };
 use crate::diagnosis::{backup_fix, name_backup_contents};
 use crate::evidence::Cluster;
@@ -132,12 +132,13 @@ pub(super) fn wait_for_holders(
     tails: &[&ExposedTail],
 ) -> Fix {
     let brokers = Vec::from_iter(lacking.iter().copied());
+    let partitions = ShortForm::of_names(&Vec::from_iter(tails.iter().map(|tail| tail.name())));
     let reason = format!(
         "Otherwise, {} could be elected without the last messages of {}",
         join_with_noun("broker", &brokers),
-        join_and(tails.iter().map(|tail| tail.name()))
+        partitions.full()
     );
-    wait_until_up(leaders, brokers, &reason)
+    wait_until_up(leaders, brokers, &reason).with_short_form(partitions)
 }
 
 fn wait_until_up(awaited: &BTreeSet<NodeId>, brokers: Vec<NodeId>, reason: &str) -> Fix {

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::base::problem::{Code, Command, Fix, FixAction, When};
 use crate::base::text::{
-    Detail, Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause,
+    Detail, Thousands, counted, join_all_with_noun, join_and, join_examples, sentence_to_clause,
 };
 use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
@@ -258,7 +258,7 @@ impl FileEdit {
                 )
             }
             Self::WriteMetaProperties { path, lines } => {
-                format!("write {} with one line each for {}", names.local(path), join_all(lines))
+                format!("write {} with one line each for {}", names.local(path), join_and(lines))
             }
             Self::DeleteAppleDoubles { path } => {
                 format!("delete all ._* files in and below {}", names.local(path))
@@ -405,7 +405,7 @@ impl Loss {
             if first == last { first.to_string() } else { format!("{first}-{last}") }
         });
 
-        let mut text = format!("metadata {noun} {}", join_and(ranges));
+        let mut text = format!("metadata {noun} {}", join_examples(ranges));
         if !self.objects.is_empty() {
             text += &format!(": {}", describe_objects(&self.objects));
         }
@@ -417,7 +417,7 @@ impl Loss {
         let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
         let topics: BTreeSet<&str> = replicas.clone().map(|replica| &*replica.topic).collect();
         let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
-        (!topics.is_empty()).then(|| (count, join_and(&topics)))
+        (!topics.is_empty()).then(|| (count, join_examples(&topics)))
     }
 }
 
@@ -574,6 +574,6 @@ fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
     Some(format!(
         "up to {} in {}",
         counted(Thousands(count), "message", "messages"),
-        join_and(each)
+        join_examples(each)
     ))
 }

@@ -4,7 +4,7 @@
 //! edits it has done nothing for the cluster. Such a file is named by its node, and by its place in
 //! that node's log directory.
 
-use crate::base::text::{join_all, join_all_with_noun, shell_quote, shell_quote_path};
+use crate::base::text::{join_all_with_noun, join_and, shell_quote, shell_quote_path};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
 use itertools::Itertools as _;
@@ -66,7 +66,7 @@ impl<'a> PathNames<'a> {
 
     /// The list is never shortened, because the operator needs each of them.
     pub(super) fn all_local(&self, paths: &[PathBuf]) -> String {
-        join_all(paths.iter().map(|path| self.local(path)))
+        join_and(paths.iter().map(|path| self.local(path)))
     }
 
     /// A file on any node. One in a backup keeps its path, since that is the only place it is in.

@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::base::problem::Fix;
-use crate::base::text::{join_all, join_all_with_noun};
+use crate::base::text::{join_all_with_noun, join_and};
 use crate::diagnosis::voter_changes::is_rolling_change;
 use crate::evidence::{Cluster, NewVoterList, NodeIndex};
 use crate::log::STATIC_VOTERS_KEY;
@@ -68,7 +68,7 @@ impl Planner<'_> {
             "make sure that {STATIC_VOTERS_KEY} also lists {} on {}. A broker that still runs with \
              the old list needs a restart. Before Kafka 3.9, also delete its quorum-state file \
              while it is down",
-            join_all(&self.voters.ids),
+            join_and(&self.voters.ids),
             join_all_with_noun("broker", &brokers)
         );
         self.plan.steps.push(Step::advice(Fix::restart(brokers, instruction)));

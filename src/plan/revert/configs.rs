@@ -3,7 +3,7 @@
 use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, TEMP_FILE_VARIABLE};
 use crate::base::problem::ConfigEdit;
 use crate::base::sort::{sort_by, sort_by_key};
-use crate::base::text::join_all;
+use crate::base::text::join_and;
 use crate::diff::{StepOrder, decides_what_is_kept};
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
@@ -312,7 +312,7 @@ impl RevertPlanner<'_> {
             if !part.steps().is_empty() {
                 let mut command = RevertCommand { is_dangerous, ..batch.command(&part) };
                 if is_dangerous && !warnings.is_empty() {
-                    command.purpose += &format!(", although {}", join_all(&warnings));
+                    command.purpose += &format!(", although {}", join_and(&warnings));
                 }
                 self.add_command(phase, command);
             }
@@ -428,7 +428,7 @@ impl ConfigBatch {
             file_content = Some(format_properties(to_set));
         }
 
-        let keys = join_all(to_set.keys().chain(to_delete).sorted());
+        let keys = join_and(to_set.keys().chain(to_delete).sorted());
         RevertCommand {
             purpose: format!("restore {keys} of {}", describe_entity(&self.entity)),
             admin: AdminCommand::AlterConfigs(change),
@@ -441,7 +441,7 @@ impl ConfigBatch {
 
 /// `topic orders`, or `user alice and the default client`.
 fn describe_entity(entity: &ConfigEntity) -> String {
-    join_all(entity.iter().map(|(plural, name)| {
+    join_and(entity.iter().map(|(plural, name)| {
         let kind = plural.trim_end_matches('s');
         match name {
             Some(name) => format!("{kind} {name}"),

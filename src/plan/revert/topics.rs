@@ -4,7 +4,7 @@
 use super::RevertPhase::{CreateTopics, DeleteTopics};
 use super::{Difference, RevertCommand, RevertPlanner, describe_former_state};
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, counted, join_all};
+use crate::base::text::{Thousands, counted, join_and};
 use crate::diff::Action;
 use crate::image::Topic;
 use crate::kafka::admin_commands::{AdminCommand, TopicLayout};
@@ -196,7 +196,7 @@ impl RevertPlanner<'_> {
             }
             if changes.changed > 0 {
                 let count = partitions(changes.changed);
-                let fields = join_all(&changes.changed_fields);
+                let fields = join_and(&changes.changed_fields);
                 self.left_over.insert(format!("topic {topic}: different {fields} in {count}"));
             }
         }

@@ -5,7 +5,7 @@ use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::supported_range;
 use super::request::{FeatureChange, Request};
 use super::static_configs::StaticConfigCheck;
-use crate::base::text::{Thousands, join_and, join_with_noun};
+use crate::base::text::{Thousands, join_and, join_examples, join_with_noun};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
@@ -215,7 +215,7 @@ fn describe_ignored_configs(
     if ignored.is_empty() {
         return None;
     }
-    Some(format!("Kafka {release} ignores these dynamic configs: {}", join_and(&ignored)))
+    Some(format!("Kafka {release} ignores these dynamic configs: {}", join_examples(&ignored)))
 }
 
 fn describe_invalid_topic_configs(image: &Image) -> Option<String> {

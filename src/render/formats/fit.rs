@@ -1,7 +1,7 @@
 //! Fits the columns of a table into a terminal. In this order: headings get shorter, optional
 //! columns are dropped, and the widest texts are cut.
 
-use crate::base::text::{display_width, join_all, truncate_end, truncate_middle, truncate_start};
+use crate::base::text::{display_width, join_and, truncate_end, truncate_middle, truncate_start};
 use crate::render::wrap_text;
 
 pub(crate) const COLUMN_GAP: usize = 2;
@@ -151,6 +151,6 @@ pub(crate) fn set_widths(columns: &mut [FittedColumn<'_>], screen_width: Option<
 /// `id and epoch`; `None` if all columns are shown.
 pub(crate) fn dropped_columns(columns: &[FittedColumn<'_>]) -> Option<String> {
     let dropped = columns.iter().filter(|column| !column.is_shown);
-    let names = join_all(dropped.map(|column| column.name));
+    let names = join_and(dropped.map(|column| column.name));
     (!names.is_empty()).then_some(names)
 }

@@ -4,7 +4,7 @@ use crate::answers::check::bootstrap_metadata_version;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{ByteSize, HumanTime, Thousands, counted, join_all, join_and};
+use crate::base::text::{ByteSize, HumanTime, Thousands, counted, join_and};
 use crate::diagnosis::{BackupStatus, Diagnosis};
 use crate::evidence::Node;
 use crate::image::{
@@ -202,7 +202,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     let mut rows = vec![Row::new("Quorum", kind)];
     let voter_ids = quorum.voter_ids();
     if quorum.voters().is_none() && !voter_ids.is_empty() {
-        rows.push(Row::new("Voters", join_all(&voter_ids)));
+        rows.push(Row::new("Voters", join_and(&voter_ids)));
     }
     let leader = quorum.leader_history().last();
     rows.extend(leader.map(|last| {
@@ -228,7 +228,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let directory = reserved_directory_name(voter.directory_id)
             .map_or_else(|| voter.directory_id.to_string(), str::to_owned);
         let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port));
-        format!("{}  {directory}  {}", voter.id, join_all(endpoints))
+        format!("{}  {directory}  {}", voter.id, join_and(endpoints))
     };
     let note =
         |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };

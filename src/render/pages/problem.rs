@@ -8,7 +8,7 @@ use crate::answers::check::{ShownFix, shown_fixes};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
-    Code, Consequence, ConsequenceKind, DataLoss, Note, Problem, Severity, StartupEffect, SubjectId,
+    Code, Consequence, ConsequenceKind, DataLoss, Note, Problem, Severity, StartupEffect,
 };
 use crate::base::text::{Detail, Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
@@ -19,8 +19,8 @@ use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 use std::path::Path;
 
-/// The most objects, batches or symptoms in a verbose answer. It is enough to see the pattern, and
-/// JSON has more.
+/// The most batches or symptoms in a verbose answer, and objects on a card. It is enough to see the
+/// pattern, and JSON has more.
 const MAX_VERBOSE_ITEMS: usize = 10;
 
 const LOSS_IF_FORCED: &str = "The cluster cannot start. By forcing it, you could lose:";
@@ -116,6 +116,7 @@ impl Page {
         rows.extend(first_subject_rows(&cause.problem));
         rows.extend(detail_rows(cause, is_loss_stated));
 
+        let rows = shorten(rows, &cause.problem, Detail::Brief);
         self.add_cause_block(assessment, index, rows, false);
         if let Some(command) = list {
             self.rows(Row::instruction("help:", "to list the partitions, run", vec![command]));
@@ -141,10 +142,7 @@ impl Page {
         }
 
         rows.extend(effect_rows(problem, &assessment.impact_under(cause)));
-        // Each line of a server.properties has to be corrected by hand.
-        let is_about_lines = problem.subjects.ids().all(|id| matches!(id, SubjectId::Setting(_)));
-        let max = if is_about_lines { problem.subjects.listed.len() } else { MAX_VERBOSE_ITEMS };
-        let bullets = subject_rows(problem, max);
+        let bullets = subject_rows(problem, problem.subjects.listed.len());
         let has_one_bullet = bullets.len() == 1;
         rows.extend(bullets);
         rows.extend(finding_rows(problem, dir));
@@ -203,7 +201,9 @@ impl Page {
 
     /// Adds a problem that belongs to no cluster, with its fixes.
     pub(crate) fn add_lone_problem(&mut self, problem: &Problem, is_verbose: bool) {
-        self.add_titled_heading(problem, problem.summary.clone());
+        let title =
+            Detail::from_verbose(is_verbose).shorten(problem.summary.clone(), &problem.short_forms);
+        self.add_titled_heading(problem, title);
         let mut rows = Vec::new();
         if is_verbose {
             rows.extend(place_row(problem));
@@ -325,7 +325,7 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
     rows.extend(first_subject_rows(&cause.problem));
     rows.extend(detail_rows(cause, false));
-    rows
+    shorten(rows, &cause.problem, Detail::Overview)
 }
 
 /// The same below a headline, which has said what the cause costs.
@@ -341,7 +341,13 @@ pub(super) fn evidence_below_headline(cause: &Cause, impact: &Impact) -> Vec<Row
         rows.extend(first_subject_rows(&cause.problem));
     }
     rows.extend(detail_rows(cause, impact.names_loss));
-    rows
+    shorten(rows, &cause.problem, Detail::Overview)
+}
+
+fn shorten(rows: Vec<Row>, problem: &Problem, detail: Detail) -> Vec<Row> {
+    let shorten_row =
+        |row: Row| Row { text: detail.shorten(row.text, &problem.short_forms), ..row };
+    rows.into_iter().map(shorten_row).collect()
 }
 
 fn place_rows(cause: &Cause) -> Vec<Row> {

@@ -2,8 +2,8 @@
 
 use crate::base::answer::Answer;
 use crate::base::text::{
-    ByteSize, Detail, HumanTime, ShortForm, Thousands, counted, join_all, join_and,
-    sentence_to_clause, shell_quote_path,
+    ByteSize, Detail, HumanTime, ShortForm, Thousands, counted, join_and, sentence_to_clause,
+    shell_quote_path,
 };
 use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
@@ -132,7 +132,7 @@ fn next_step_rows(recovery: &Recovery, path: &str, verbose: bool) -> Vec<Row> {
         rows.push(Row::prose("3.", format!("Start node {node}, then restart the clients.")));
     } else {
         let command = format!("kraftlens apply {path} --node ID LOG_DIR...");
-        let text = format!("on nodes {}, without starting any yet, run", join_all(node_ids(plan)));
+        let text = format!("on nodes {}, without starting any yet, run", join_and(node_ids(plan)));
         rows.extend(Row::instruction("2.", &text, vec![command]));
         rows.push(Row::prose("3.", "Start all nodes together, then restart the clients."));
     }
@@ -343,7 +343,7 @@ pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -
         page.line(format!("Applied plan {} to node {node}.", plan.id()), Tone::Heading);
         let nodes = node_ids(plan);
         if nodes.len() > 1 {
-            let nodes = join_all(&nodes);
+            let nodes = join_and(&nodes);
             page.line(
                 format!("Do not start any node until this plan has been applied to nodes {nodes}."),
                 None,

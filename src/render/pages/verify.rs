@@ -2,7 +2,7 @@
 
 use crate::answers::check::start::{Startup, describe_shared_startup, describe_startup};
 use crate::base::problem::Severity;
-use crate::base::text::{ByteSize, HumanTime, Thousands, capitalize, counted, join_and};
+use crate::base::text::{ByteSize, Detail, HumanTime, ShortForm, Thousands, capitalize, counted};
 use crate::evidence::snapshots_and_epochs::log_and_snapshots_size;
 use crate::evidence::{Cluster, CommitProof, Node, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
@@ -33,7 +33,7 @@ impl Page {
             }
             let by_dir = &outcome.nodes[index].dirs.classifications;
             if is_verbose || by_dir.iter().flatten().any(|dir| dir.class != DirClass::Expected) {
-                rows.extend(log_dir_rows(node, by_dir));
+                rows.extend(log_dir_rows(node, by_dir, Detail::from_verbose(is_verbose)));
             }
 
             if !rows.is_empty() {
@@ -92,7 +92,7 @@ fn count_by_class<'a>(dirs: impl IntoIterator<Item = &'a DirClassification>) -> 
 }
 
 /// What each log directory of a node holds.
-fn log_dir_rows(node: &Node, by_dir: &[Vec<DirClassification>]) -> Vec<Row> {
+fn log_dir_rows(node: &Node, by_dir: &[Vec<DirClassification>], detail: Detail) -> Vec<Row> {
     let mut rows = Vec::new();
     for (dir, classifications) in node.log_dirs.iter().zip(by_dir) {
         if classifications.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
@@ -103,9 +103,9 @@ fn log_dir_rows(node: &Node, by_dir: &[Vec<DirClassification>]) -> Vec<Row> {
         rows.push(Row::new("Partitions", format!("{counts}, in {}{id}", dir.path.display())));
 
         let renamed = dir.partitions.iter().filter(|partition| partition.suffix.is_some());
-        let names = join_and(renamed.map(|partition| &partition.name));
+        let names = Vec::from_iter(renamed.map(|partition| &partition.name));
         if !names.is_empty() {
-            rows.push(Row::new("Set aside", names));
+            rows.push(Row::new("Set aside", ShortForm::of_names(&names).text(detail)));
         }
     }
     rows

@@ -3,7 +3,7 @@
 use super::markup::{HeadingZone, table, text_to_html};
 use super::{ClusterReport, Report};
 use crate::base::problem::Defects;
-use crate::base::text::{Thousands, counted, join_all};
+use crate::base::text::{Thousands, counted, join_and};
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::sha256_hex;
 use crate::log::Log;
@@ -56,7 +56,7 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Html {
     html! {
         p.intro {
             "Read from "
-            (text_to_html(&join_all(report.input_paths.iter().map(|path| path.display()))))
+            (text_to_html(&join_and(report.input_paths.iter().map(|path| path.display()))))
             "."
             @if partitions > 0 {
                 " The names and ids of " (Thousands(partitions as u64))

@@ -5,7 +5,9 @@ use super::sequels::announces_election;
 use super::{Circumstance, Incident};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
-use crate::base::text::{BareTime, HumanTime, WallTime, join_and, join_with_noun, to_sentence};
+use crate::base::text::{
+    BareTime, HumanTime, WallTime, join_and, join_examples, join_with_noun, to_sentence,
+};
 use crate::diagnosis::rules::security::unmatched_acl_host;
 use crate::history::BrokerPhase;
 use crate::model::access::Period;
@@ -119,7 +121,7 @@ impl Incident {
 
     /// What happened, and when.
     pub(crate) fn describe(&self) -> String {
-        let partitions = join_and(self.subjects());
+        let partitions = join_examples(self.subjects());
         let is_one = self.subjects().len() == 1;
         let when = describe_period(self.period);
         let is_over = self.period.until.is_some();

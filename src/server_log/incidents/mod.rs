@@ -15,7 +15,7 @@ use super::layout::{LogTime, UtcOffset};
 use super::reading::{AnchorEvent, LogLine, LoggedFailure, Run, Series, ServerLog, Target};
 use crate::base::ids::Timestamp;
 use crate::base::sort::sort_by_key;
-use crate::base::text::{active_offset_ms_at_wall_clock, join_and};
+use crate::base::text::{active_offset_ms_at_wall_clock, join_examples};
 use crate::evidence::Cluster;
 use crate::history::watched::{WatchList, WatchedHistory};
 use crate::history::{HistoryIndex, HistoryOptions};
@@ -151,7 +151,7 @@ impl LogHistory {
 
     /// The periods that the metadata covers, in words.
     pub(crate) fn describe_coverage(&self) -> String {
-        join_and(self.covered.iter().map(|(from, to)| describe_span(*from, *to)))
+        join_examples(self.covered.iter().map(|(from, to)| describe_span(*from, *to)))
     }
 
     /// How many entries it explains.

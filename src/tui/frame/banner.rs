@@ -1,7 +1,6 @@
 //! The text above the panels: the verdict, or what is true of all rows.
 
-use crate::base::text::{PadRight, capitalize, escape, to_sentence};
-use crate::diff::format_ids;
+use crate::base::text::{PadRight, capitalize, escape, join_examples_with_noun, to_sentence};
 use crate::image::Needs;
 use crate::model::UnknownPast;
 use crate::tui::data::context::Context;
@@ -147,7 +146,7 @@ impl Banner {
         }
 
         let verb = if ids.len() == 1 { "is" } else { "are" };
-        let text = format!("{} {verb} down.", capitalize(&format_ids("broker", &ids)));
+        let text = format!("{} {verb} down.", capitalize(&join_examples_with_noun("broker", &ids)));
         self.add(Status::Warning, &text, theme::TITLE);
     }
 }

@@ -12,7 +12,7 @@ use super::list_view::{ListRow, ListView, Listing};
 use super::table::TableView;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
-    counted, display_width, escape, humanize_config_value, join_and, truncate_middle,
+    counted, display_width, escape, humanize_config_value, join_examples, truncate_middle,
 };
 use crate::image::{ConfigResource, Needs};
 use crate::kafka::codes::ConfigResourceType;
@@ -244,7 +244,7 @@ fn summarize(grid: &ConfigGrid<'_>, configs: &BrokerConfigs<'_>, ctx: &Context) 
     } else if unknown.len() == brokers.len() {
         format!("{}; static configs unknown", counted(grid.rows.len(), "key", "keys"))
     } else if !unknown.is_empty() {
-        format!("{counts}; static configs of {} unknown", join_and(unknown))
+        format!("{counts}; static configs of {} unknown", join_examples(unknown))
     } else if brokers.iter().any(|id| configs.reported_static_configs(*id).is_none()) {
         format!("{counts}; from server.properties")
     } else {

@@ -1,7 +1,7 @@
 //! The first line of the answer, and the next step if nothing explains the failure.
 
 use crate::base::problem::Code;
-use crate::base::text::{join_and, to_sentence};
+use crate::base::text::{join_and, join_examples, to_sentence};
 use crate::diagnosis::Cause;
 use crate::server_log::causes::{Checked, Missing};
 use crate::server_log::confirmation::{CauseCertainty, Confirmation, find_named_setting};
@@ -152,7 +152,7 @@ fn describe_healthy_subjects(failure: &LoggedFailure, history: &LogHistory) -> O
     if failure.is_of_startup || *obstacle != Obstacle::NotFound || !entries.is_time_known() {
         return None;
     }
-    let subjects = join_and(&entries.subjects);
+    let subjects = join_examples(&entries.subjects);
     Some(format!("The metadata shows no outage of {subjects} at that time. That leaves {rest}."))
 }
 

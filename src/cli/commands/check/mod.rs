@@ -92,13 +92,11 @@ struct CheckReport<'a> {
 
 impl<'a> CheckRequest<'a> {
     fn new(command: CheckCommand, check_args: &'a CheckArgs, ctx: &Context) -> Self {
-        let mut options = DiagnoseOptions {
+        let options = DiagnoseOptions {
             always_reads_every_record: command == CheckCommand::Verify,
             lists_disproved: check_args.verbose && command != CheckCommand::Info,
             ..DiagnoseOptions::default()
         };
-        options.audit_options.lists_every_place =
-            check_args.verbose || !matches!(check_args.format, CheckFormat::Text);
 
         let fail_on = check_args.fail_on.unwrap_or(if command == CheckCommand::Info {
             FailOn::Never

@@ -7,7 +7,7 @@ pub(super) mod growth;
 use crate::answers;
 use crate::base::answer::{Answer, Doubt};
 use crate::base::ids::Offset;
-use crate::base::text::{Escaped, join_and};
+use crate::base::text::{Escaped, join_examples};
 use crate::cli::args::at_flag::{
     MomentSpec, check_from_not_after_to, parse_moment, parse_start, resolve_period,
 };
@@ -313,7 +313,7 @@ fn print_ignored_segments(log: &Log, console: &mut Console<'_>) -> std::io::Resu
     if names.is_empty() {
         return Ok(());
     }
-    console.note(&format!("ignored {}; -v says why", join_and(&names)))
+    console.note(&format!("ignored {}; -v says why", join_examples(&names)))
 }
 
 fn print_sources(log: &Log, files: &[LogFile], console: &mut Console<'_>) -> std::io::Result<()> {

@@ -78,11 +78,13 @@ impl Report for SnapshotsDisagree {
             cluster.node_names(&self.nodes),
             counted(Thousands(self.object_count), "object", "objects")
         );
-        Problem::new(Code::SnapshotsDisagree, Location::file(&*self.path), summary)
-            .kafka_behavior(
-                "Kafka would not notice, and the nodes that load these snapshots would stay \
+        let mut problem =
+            Problem::new(Code::SnapshotsDisagree, Location::file(&*self.path), summary)
+                .kafka_behavior(
+                    "Kafka would not notice, and the nodes that load these snapshots would stay \
                  inconsistent permanently.",
-            )
-            .note(format!("The differences include {}.", join_and(&self.first_objects)))
+                );
+        problem.add_listing("The differences include ", &self.first_objects, ".");
+        problem
     }
 }

@@ -69,7 +69,7 @@ impl Report for DeletedTopicData {
 
         let summary = format!(
             "the messages of the deleted {} are still in *-delete directories",
-            join_with_noun("topic", &Vec::from_iter(&self.topics))
+            join_examples_with_noun("topic", &Vec::from_iter(&self.topics))
         );
         Problem::new(Code::DeletedTopicData, Location::file(&*self.log_dir), summary)
             .identified_by(&self.topics)

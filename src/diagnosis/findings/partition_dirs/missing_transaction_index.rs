@@ -103,7 +103,7 @@ impl Replica {
             partition: self.partition,
             brokers: Vec::from_iter(broker),
         };
-        let description = format!("in {}", join_with_noun("segment", &self.segments));
+        let description = format!("in {}", join_all_with_noun("segment", &self.segments));
         Subject { description, location: Location::file(&*self.path), ..Subject::new(id) }
     }
 }
@@ -129,7 +129,7 @@ impl Report for MissingTransactionIndex {
 
     fn describe(&self, cluster: &Cluster) -> Problem {
         let names = Vec::from_iter(self.replicas.iter().map(Replica::name));
-        let partitions = join_and(&names);
+        let partitions = join_examples(&names);
         let summary = format!("the transaction index of {partitions} is missing or incomplete");
         let location = Location::file(&*self.replicas[0].path);
         let segments = Vec::from_iter(self.replicas.iter().map(|replica| &replica.segments));
@@ -141,7 +141,10 @@ impl Report for MissingTransactionIndex {
         let listed = self.replicas.iter().take(MAX_LISTED_PARTITIONS);
         let listed = listed.map(|replica| replica.to_subject(broker)).collect();
         problem.subjects = Subjects { count: self.replicas.len() as u64, listed };
-        problem.fixes = self.fixes(&join_all(&names));
+        for replica in self.replicas.iter().take(MAX_LISTED_PARTITIONS) {
+            problem.short_forms.push(ShortForm::of_names(&replica.segments));
+        }
+        problem.fixes = self.fixes(&join_and(&names));
         problem
     }
 }

@@ -79,7 +79,7 @@ impl Report for OverlappingSegments {
         let covered = self.overlaps.iter().flat_map(|overlap| &overlap.covered);
         let merged = self.overlaps.iter().map(|overlap| &overlap.segment);
         let bases: Vec<_> = merged.chain(covered.clone()).sorted().collect();
-        let summary = format!("{} of {name} overlap", join_with_noun("segment", &bases));
+        let summary = format!("{} of {name} overlap", join_examples_with_noun("segment", &bases));
         let problem = Problem::new(Code::OverlappingSegments, Location::file(&*self.path), summary)
             .identified_by((&name, &bases));
 
@@ -94,12 +94,12 @@ impl Report for OverlappingSegments {
 
         let behavior = format!(
             "A compaction has probably replaced {}. {KAFKA_BEHAVIOR}",
-            join_with_noun("segment", &Vec::from_iter(covered.clone()))
+            join_examples_with_noun("segment", &Vec::from_iter(covered.clone()))
         );
         let move_aside = format!(
             "with the broker stopped, move {} and the matching index files from {name} to a \
              directory outside log.dirs",
-            join_all(covered.map(|base| segment_name(*base)))
+            join_and(covered.map(|base| segment_name(*base)))
         );
         let fix = Fix::edit_files(move_aside).when("if no segment was copied from another replica");
         problem.kafka_behavior(behavior).fix(fix)

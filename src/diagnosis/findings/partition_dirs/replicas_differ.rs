@@ -188,7 +188,7 @@ impl Report for ReplicasDiffer {
         let ids = cluster.node_ids(&self.nodes);
         let brokers = join_with_noun("broker", &ids);
         let names = Vec::from_iter(self.partitions.iter().map(Partition::name));
-        let partitions = join_and(&names);
+        let partitions = join_examples(&names);
         let summary = if self.has_majority {
             let has = singular_or_plural(&ids, "has", "have");
             format!("{brokers} {has} different messages in {partitions} than the other replicas")
@@ -202,7 +202,7 @@ impl Report for ReplicasDiffer {
         let listed = self.partitions.iter().take(MAX_LISTED_PARTITIONS);
         let listed = listed.map(|partition| partition.to_subject(&ids)).collect();
         problem.subjects = Subjects { count: self.partitions.len() as u64, listed };
-        problem.fixes = self.fixes(&join_all_with_noun("broker", &ids), &join_all(&names));
+        problem.fixes = self.fixes(&join_all_with_noun("broker", &ids), &join_and(&names));
         problem
     }
 }

@@ -140,7 +140,7 @@ impl Report for StrayedTopics {
 
     fn describe(&self, cluster: &Cluster) -> Problem {
         let replicas = counted(Thousands(self.replica_count as u64), "replica", "replicas");
-        let topics = join_with_noun("topic", &Vec::from_iter(&self.topics));
+        let topics = join_examples_with_noun("topic", &Vec::from_iter(&self.topics));
         let summary = match self.new_log_since {
             Some(time) => {
                 format!("the cluster lost its metadata and began a new log at {}", HumanTime(time))

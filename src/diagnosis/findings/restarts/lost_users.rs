@@ -175,8 +175,11 @@ impl Report for LostUsers {
         let EmptiedMechanism { mechanism, lost_users, deleted_user, deletion, .. } = &self.loss;
         let names = cluster.node_names(&self.nodes);
         let has = singular_or_plural(&self.nodes, "has", "have");
-        let users =
-            format!("{} {}", ScramMechanism(*mechanism), join_with_noun("user", lost_users));
+        let users = format!(
+            "{} {}",
+            ScramMechanism(*mechanism),
+            join_examples_with_noun("user", lost_users)
+        );
         let summary = match self.stage {
             LossStage::AtNextStart => {
                 format!("{names} would probably lose {users} at the next start")

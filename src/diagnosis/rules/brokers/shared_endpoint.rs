@@ -163,7 +163,7 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
     let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
     let separate = format!(
         "give brokers {} different addresses in advertised.listeners, and restart them",
-        join_all(ids)
+        join_and(ids)
     );
     let separate = Fix::restart(to_node_ids(ids), separate);
     match down.as_slice() {

@@ -1,7 +1,8 @@
 //! The advice for reassignments that wait for a broker that is down. `broker-down` reports them.
 
+use crate::base::text::MAX_LISTED;
 use crate::diagnosis::rules::framework::*;
-use crate::history::{AffectedPartitions, Reassignment};
+use crate::history::Reassignment;
 
 /// Adds what the reassignments wait for, and how to end them without that broker.
 pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -26,8 +27,8 @@ pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut 
 
     // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean
     // election.
-    let mut can_cancel = AffectedPartitions::default();
-    let mut cannot_cancel = AffectedPartitions::default();
+    let mut can_cancel = Vec::new();
+    let mut cannot_cancel = Vec::new();
     let mut in_sync = BTreeSet::new();
     for topic in context.image().topics().sorted_by_name() {
         for partition in topic.partitions() {
@@ -37,35 +38,56 @@ pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut 
             let view = context.image().partition_view(partition);
             let adding = ReplicaSet::new(view.adding);
             if view.isr.iter().any(|id| !adding.contains(id)) {
-                can_cancel.add(topic.name(), partition.id());
+                can_cancel.push((&**topic.name(), partition.id()));
             } else {
-                cannot_cancel.add(topic.name(), partition.id());
+                cannot_cancel.push((&**topic.name(), partition.id()));
                 in_sync.extend(view.isr.iter());
             }
         }
     }
 
     let when = "if that broker stays down";
-    if can_cancel.count > 0 {
+    if !can_cancel.is_empty() {
         // Checked with Kafka 4.4.0: the tool times out when it removes that broker's throttle.
-        let names = can_cancel.list_names();
-        violations.add_fix_when(
-            when,
-            format!(
-                "cancel the reassignment of {names} by running kafka-reassign-partitions.sh with \
-                 --cancel and --preserve-throttles, or choose a target without that broker"
-            ),
+        let names = list_partitions(&can_cancel);
+        let action = format!(
+            "cancel the reassignment of {} by running kafka-reassign-partitions.sh with --cancel \
+             and --preserve-throttles, or choose a target without that broker",
+            names.full()
         );
+        violations.add_fix_when(when, Fix::new(action).with_short_form(names));
     }
-    if cannot_cancel.count > 0 {
-        let names = cannot_cancel.list_names();
+    if !cannot_cancel.is_empty() {
+        let names = list_partitions(&cannot_cancel);
         let in_sync = join_all_with_noun("broker", &Vec::from_iter(in_sync));
         let action = format!(
-            "reassign {names} to running brokers, including {in_sync}. Going back to the original \
-             replicas would be refused, because none of them is in the ISR"
+            "reassign {} to running brokers, including {in_sync}. Going back to the original \
+             replicas would be refused, because none of them is in the ISR",
+            names.full()
         );
-        violations.add_fix_when(when, action);
+        violations.add_fix_when(when, Fix::new(action).with_short_form(names));
     }
+}
+
+/// `clicks-0 and orders (partitions 0-11)`. A step acts on them, so they become a count only if they
+/// would fill the screen. `partitions` are grouped by topic.
+fn list_partitions(partitions: &[(&str, i32)]) -> ShortForm {
+    const MAX_LEN: usize = 2000;
+    let mut parts = Vec::new();
+    for of_topic in partitions.chunk_by(|one, next| one.0 == next.0) {
+        if of_topic.len() <= MAX_LISTED {
+            parts.extend(of_topic.iter().map(|(topic, id)| format!("{topic}-{id}")));
+        } else {
+            let ids = Vec::from_iter(of_topic.iter().map(|(_, id)| *id));
+            parts.push(format!("{} ({})", of_topic[0].0, join_with_noun("partition", &ids)));
+        }
+    }
+
+    let list = join_and(parts);
+    if list.len() <= MAX_LEN {
+        return ShortForm::equivalent(list.clone(), list);
+    }
+    ShortForm::summary(list, format!("{} partitions", Thousands(partitions.len() as u64)))
 }
 
 /// The reassignments that are stuck, and the brokers that they wait for.

@@ -60,7 +60,7 @@ fn add_upgrade_fix(
         violations.add_fix(format!(
             "first install Kafka {release} or later on broker {}, because the release it last ran \
              cannot register at this metadata.version",
-            join_all(&outdated)
+            join_and(&outdated)
         ));
     }
 }

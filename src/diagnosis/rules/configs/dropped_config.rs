@@ -48,7 +48,7 @@ fn warn_of_frozen_topics(context: &Context<'_>, violations: &mut Violations<'_>)
         violations.set_severity(Severity::Warning);
         violations.set_summary(format!(
             "Kafka {release} rejects config changes to {} because of a key it no longer supports",
-            join_with_noun("topic", &topics)
+            join_examples_with_noun("topic", &topics)
         ));
         violations.add_fix_per_object(None, |id| delete_dropped_keys_fix(context, id));
     }
@@ -97,7 +97,7 @@ fn delete_dropped_keys_fix(context: &Context<'_>, id: &Id) -> Option<(String, Ad
         return None;
     }
     if !others.is_empty() {
-        action = format!("{action}, together with {}", join_all(others));
+        action = format!("{action}, together with {}", join_and(others));
     }
     Some((action, AdminCommand::AlterConfigs(change)))
 }

@@ -65,7 +65,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             is_sent_to_controllers,
             ..ConfigChange::default()
         };
-        let action = format!("delete {} from topic {topic}", join_all(keys));
+        let action = format!("delete {} from topic {topic}", join_and(keys));
         // The topic then inherits the brokers' value.
         let danger =
             keys.iter().find_map(|key| DangerousConfig::of(ConfigResourceType::TOPIC, key));

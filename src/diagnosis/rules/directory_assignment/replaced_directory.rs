@@ -246,7 +246,7 @@ fn copy_fix(context: &Context<'_>, broker: i32, replicas: &[&Affected<'_>]) -> F
     let mut text = format!(
         "move the empty {directory} of {} on broker {broker} out of log.dirs, and replace {it} with \
          a copy of its {source} on {}, without the index files",
-        join_all(&names),
+        join_and(&names),
         join_all_with_noun("broker", &Vec::from_iter(sources))
     );
     if has_choice {

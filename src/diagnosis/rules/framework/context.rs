@@ -101,8 +101,6 @@ pub struct Context<'a> {
     pub degraded_partitions: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Whether the partitions behind each count are listed too.
     pub lists_counted_partitions: bool,
-    /// Whether long lists of files are given in full.
-    pub lists_every_place: bool,
     /// Offline partitions that are not simply waiting for a broker to start. Empty during the
     /// partition pass.
     pub unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
@@ -187,7 +185,6 @@ impl<'a> Context<'a> {
             partition_counts_by_broker: BTreeMap::new(),
             degraded_partitions: Vec::new(),
             lists_counted_partitions: false,
-            lists_every_place: false,
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
             early_elections: Vec::new(),

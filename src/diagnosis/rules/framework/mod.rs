@@ -37,8 +37,8 @@ pub(crate) use crate::base::problem::{
     SubjectId,
 };
 pub(crate) use crate::base::text::{
-    ByteSize, HumanDuration, HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and,
-    join_with_noun,
+    ByteSize, HumanDuration, HumanTime, ShortForm, Thousands, counted, join_all_with_noun,
+    join_and, join_examples, join_examples_with_noun, join_with_noun,
 };
 pub(crate) use crate::diagnosis::rule_runner::operations::{OperationKind, Presence};
 pub(crate) use crate::history::BrokerPhase;

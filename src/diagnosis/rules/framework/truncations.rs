@@ -2,7 +2,7 @@
 
 use super::{Context, PartitionName, Violations};
 use crate::base::problem::{Fix, Severity};
-use crate::base::text::{capitalize, join_all_with_noun, join_and, join_with_noun};
+use crate::base::text::{capitalize, join_all_with_noun, join_with_noun};
 use crate::diagnosis::BackupBeforeStart;
 use crate::model::availability::{ReplicaKey, TruncationCause};
 use itertools::Itertools as _;
@@ -67,10 +67,10 @@ fn report_last_copies(
     }
 
     violations.set_severity(Severity::Error);
+    let partitions = violations.join_names(&Vec::from_iter(partitions));
     violations.add_note(format!(
-        "{} may have the only copies of the older messages in {}.",
+        "{} may have the only copies of the older messages in {partitions}.",
         capitalize(&join_with_noun("broker", &Vec::from_iter(&holders))),
-        join_and(&partitions)
     ));
 
     let unseen =

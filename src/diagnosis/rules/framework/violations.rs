@@ -6,7 +6,7 @@ use crate::base::problem::{
     Consequence, ConsequenceKind, Fingerprint, Fix, FixAction, Note, Problem, Severity, Subject,
     SubjectId, Subjects,
 };
-use crate::base::text::{Thousands, join_and, sentence_to_clause};
+use crate::base::text::{ShortForm, Thousands, join_and, sentence_to_clause};
 use crate::diagnosis::rule_runner::AcceptedSubjects;
 use crate::diagnosis::{availability_consequences, subjects};
 use crate::image::{Image, record_location};
@@ -64,6 +64,7 @@ pub struct Violations<'a> {
     consequences: Vec<Consequence>,
     fixes: Vec<Fix>,
     notes: Vec<Note>,
+    short_forms: Vec<ShortForm>,
     severity: Severity,
     summary: Option<String>,
     summary_if_one: Option<String>,
@@ -101,6 +102,7 @@ impl<'a> Violations<'a> {
             consequences: Vec::new(),
             fixes: Vec::new(),
             notes: Vec::new(),
+            short_forms: Vec::new(),
             severity: rule.code.severity,
             summary: None,
             summary_if_one: None,
@@ -403,6 +405,14 @@ impl<'a> Violations<'a> {
         self.notes.push(Note::Remark(text.into()));
     }
 
+    /// Joins names for a description or a note, in which a page without `-v` shortens them.
+    pub(crate) fn join_names(&mut self, names: &[impl std::fmt::Display]) -> String {
+        let list = ShortForm::of_names(names);
+        let text = list.full().to_owned();
+        self.short_forms.push(list);
+        text
+    }
+
     /// Sets the summary to use instead of the template.
     pub(crate) fn set_summary(&mut self, summary: String) {
         self.summary = Some(summary);
@@ -586,6 +596,7 @@ impl<'a> Violations<'a> {
             consequences: self.consequences,
             fixes: self.fixes,
             notes: self.notes,
+            short_forms: self.short_forms,
             faulty_nodes: self.faulty_nodes,
             endangers_start: self.endangers_start,
             casts_doubt_on_start: self.casts_doubt_on_start,

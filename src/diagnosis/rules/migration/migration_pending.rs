@@ -82,7 +82,7 @@ pub(crate) fn report_migration_state(
     if !not_ready.is_empty() {
         let (s, are) = if not_ready.len() == 1 { ("", "is") } else { ("s", "are") };
         let nodes = to_node_ids(&not_ready);
-        let not_ready = join_all(&not_ready);
+        let not_ready = join_and(&not_ready);
         detail.push_str(&format!("; controller{s} not ready: {not_ready}"));
         reasons.push(format!("controller{s} {not_ready} {are} not ready"));
         let enable = format!("{ENABLE_MIGRATION} controller{s} {not_ready}, then restart");

@@ -131,7 +131,7 @@ fn report_misplaced(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     for ((warning, readers), keys) in keys_by_fix {
-        let names = join_all(keys.iter().map(|(key, _)| key));
+        let names = join_and(keys.iter().map(|(key, _)| key));
         let nodes = to_node_ids(keys.iter().flat_map(|(_, misplaced)| &misplaced.missing_on));
         let set = format!("set {names} on the {readers}s, and restart them one at a time");
         let mut fix = Fix::restart(nodes, set);
@@ -146,7 +146,7 @@ fn report_misplaced(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if !undecided_keys.is_empty() {
         violations
-            .add_fix(format!("check which value is intended for {}", join_all(undecided_keys)));
+            .add_fix(format!("check which value is intended for {}", join_and(undecided_keys)));
     }
 }
 

@@ -26,8 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     for (key, places) in places_by_key {
-        let places = if context.lists_every_place { join_all(places) } else { join_and(places) };
-        let detail = format!("a later line overrides it in {places}");
+        let detail = format!("a later line overrides it in {}", violations.join_names(&places));
         violations.add_subject(Subject::new(SubjectId::Setting(key)), None, detail);
     }
 }

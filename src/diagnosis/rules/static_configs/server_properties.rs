@@ -158,7 +158,11 @@ pub(crate) fn report(
     rate(&all, violations);
     let name = file_name(&file.path);
     let keys: Vec<&String> = all.iter().map(|it| &it.key).unique().collect();
-    violations.set_summary(format!("{name} has {} mistakes in {}", all.len(), join_and(&keys)));
+    violations.set_summary(format!(
+        "{name} has {} mistakes in {}",
+        all.len(),
+        join_examples(&keys)
+    ));
 
     // Several mistakes are a list, which has the detail and the line of each.
     let listed: Vec<_> = all.iter().map(|it| (it.fingerprint, it.line_in(file))).collect();

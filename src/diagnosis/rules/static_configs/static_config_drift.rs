@@ -79,7 +79,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let keys = Vec::from_iter(drifts.iter().map(Drift::key).dedup());
     let verb = if keys.len() == 1 { "differs" } else { "differ" };
     let role = configs.noun_for(&Vec::from_iter(drifts.iter().flat_map(Drift::nodes)));
-    violations.set_summary(format!("{} {verb} between {role}s", join_and(&keys)));
+    violations.set_summary(format!("{} {verb} between {role}s", join_examples(&keys)));
 
     for drift in &drifts {
         let values = configs.describe_groups(drift.key(), &drift.groups);
@@ -306,7 +306,7 @@ fn align_fix(keys: &BTreeSet<&str>, nodes: &[i32], warning: Option<&'static str>
     let action = format!(
         "set the same {} in server.properties on all of these nodes, and restart the changed nodes \
          one at a time",
-        join_all(keys)
+        join_and(keys)
     );
     let fix = Fix::restart(to_node_ids(nodes), action);
     if warning.is_none() && !keys.iter().any(|key| must_match(key)) {

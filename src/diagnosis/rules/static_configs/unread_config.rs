@@ -46,8 +46,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (key, files) in files_by_key {
         let Some(wrong) = find_wrong_key(key) else { continue };
         let typed_key = as_typed(key);
-        let places = files.iter().map(|file| describe_place(file, key));
-        let places = if context.lists_every_place { join_all(places) } else { join_and(places) };
+        let places = Vec::from_iter(files.iter().map(|file| describe_place(file, key)));
+        let places = violations.join_names(&places);
         let detail = match wrong {
             WrongKey::Invisible => {
                 let code_point = typed_key.chars().find(|c| is_invisible(*c)).map_or(0, u32::from);

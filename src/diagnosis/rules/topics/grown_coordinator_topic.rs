@@ -168,7 +168,7 @@ fn add_start(context: &Context<'_>, growths: &[Growth<'_>], violations: &mut Vio
     }
     violations.add_fix(Fix::wait(format!(
         "keep all {} stopped until you have taken the steps below",
-        join_all(clients)
+        join_and(clients)
     )));
 
     let image = context.image();

@@ -103,7 +103,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         lines.push(format!("{}={broker_count}", topic.factor_key));
         lines.extend(topic.min_isr_key.map(|key| format!("{key}=1")));
     }
-    let set = format!("add brokers, or set {} and restart", join_all(lines));
+    let set = format!("add brokers, or set {} and restart", join_and(lines));
     violations.add_fix(Fix::restart(broker_ids(context.image()), set));
 }
 

@@ -201,7 +201,7 @@ fn report_foreign_voter(
 
     violations.add_fix(format!(
         "list only {} in controller.quorum.voters again, so that each cluster runs by itself",
-        join_all(voters)
+        join_and(voters)
     ));
     violations.add_fix_when(
         "if you want one cluster",
@@ -228,7 +228,7 @@ fn report_complete_change(voters: &BTreeSet<i32>, violations: &mut Violations<'_
 }
 
 fn describe_undo(voters: &BTreeSet<i32>) -> String {
-    format!("list only {} in controller.quorum.voters on every node", join_all(voters))
+    format!("list only {} in controller.quorum.voters on every node", join_and(voters))
 }
 
 // Checked with Kafka 4.3.1: the broker follows the log, but is fenced once an unlisted voter leads.

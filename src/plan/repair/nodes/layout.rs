@@ -1,7 +1,7 @@
 //! Checks that each node's disks are all here, and only once, and finds the one for its metadata.
 
 use super::Members;
-use crate::base::text::{counted, join_all};
+use crate::base::text::{counted, join_and};
 use crate::evidence::inventory::is_data_disk;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::image::Image;
@@ -66,7 +66,7 @@ impl<'a> NodeDisks<'a> {
     }
 
     fn paths(&self) -> String {
-        join_all(self.disks.iter().map(|disk| disk.dir.path.display()))
+        join_and(self.disks.iter().map(|disk| disk.dir.path.display()))
     }
 
     fn configured_dirs(&self) -> Vec<&Path> {
@@ -132,7 +132,7 @@ impl<'a> NodeDisks<'a> {
         });
         let message = format!(
             "broker {id} has registered the directory.id {}, which is not in {}",
-            join_all(absent),
+            join_and(absent),
             self.paths()
         );
         let hint = "pass all of its log directories. If one is lost, also pass the broker's \

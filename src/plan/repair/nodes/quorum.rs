@@ -2,7 +2,7 @@
 
 use super::{Endpoint, Members, find_quorum_image};
 use crate::base::ids::NodeId;
-use crate::base::text::join_all;
+use crate::base::text::join_and;
 use crate::image::Image;
 use crate::kafka::admin_commands::Endpoints;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
@@ -125,7 +125,7 @@ impl Members {
 
         self.controllers.retain(|id| voters.contains(id));
         if self.controllers.len() <= voters.len() / 2 {
-            let absent = join_all(voters.iter().filter(|id| !self.controllers.contains(id)));
+            let absent = join_and(voters.iter().filter(|id| !self.controllers.contains(id)));
             let message = format!("without {absent}, the static quorum has no majority");
             let hint = format!(
                 "pass formatted log directories for the new voters, or shorten \

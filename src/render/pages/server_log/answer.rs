@@ -2,7 +2,7 @@
 
 use super::logged_row;
 use crate::answers::check::server_log::ServerLogAnswer;
-use crate::base::text::join_and;
+use crate::base::text::join_examples;
 use crate::render::{Page, Row};
 use crate::server_log::{Checked, LoggedFailure, MessageKind, Timing};
 
@@ -43,7 +43,10 @@ impl ServerLogAnswer {
             failure = &entries.failure;
             times.extend(logged_row(entries));
             if entries.subjects.len() > 1 {
-                times.push(Row::new("Entries", format!("about {}", join_and(&entries.subjects))));
+                times.push(Row::new(
+                    "Entries",
+                    format!("about {}", join_examples(&entries.subjects)),
+                ));
             }
         }
         if !self.is_explained && !first.is_of_startup && !self.history.covered.is_empty() {

@@ -3,7 +3,7 @@
 mod answer;
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{Rfc3339, Thousands, capitalize, counted, join_and, truncate_end};
+use crate::base::text::{Rfc3339, Thousands, capitalize, counted, join_examples, truncate_end};
 use crate::render::{Page, Row, Tone};
 use crate::server_log::{
     Checked, Entries, Incident, KnownMessage, LogHistory, LoggedFailure, NodeRun, Obstacle,
@@ -220,7 +220,7 @@ fn incident_rows(history: &LogHistory, leading: &LoggedFailure) -> Vec<Row> {
 }
 
 fn unexplained_row(obstacle: Obstacle, entries: &Entries, leading: &LoggedFailure) -> Row {
-    let subjects = join_and(&entries.subjects);
+    let subjects = join_examples(&entries.subjects);
     let reason = match obstacle {
         Obstacle::NotFound => format!("no cause was found for {subjects}"),
         Obstacle::NotCovered => "the metadata does not cover that time".to_owned(),

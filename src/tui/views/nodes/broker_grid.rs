@@ -10,7 +10,7 @@
 
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, display_width, escape, join_and};
+use crate::base::text::{Thousands, display_width, escape, join_examples};
 use crate::history::BrokerPhase;
 use crate::image::{BrokerState, Needs};
 use crate::model::{DerivedState, Kind};
@@ -263,7 +263,7 @@ impl BrokerGrid {
             [id] => Response::Go(Target::Page(Subject::Broker(*id))),
             ids => Response::Go(Target::Table {
                 kind: Kind::Broker,
-                title: format!("Brokers {}", join_and(ids)),
+                title: format!("Brokers {}", join_examples(ids)),
                 condition: format!("id in ({})", ids.iter().join(", ")),
             }),
         }
@@ -403,7 +403,10 @@ impl View for BrokerGrid {
                 continue;
             };
 
-            writer.write(&format!(" {} {}", status.symbol(), join_and(ids)), status.symbol_style());
+            writer.write(
+                &format!(" {} {}", status.symbol(), join_examples(ids)),
+                status.symbol_style(),
+            );
             writer.write(&format!("  {text}"), theme::TEXT);
             if is_selected {
                 canvas.highlight_line(row);
