@@ -6,9 +6,10 @@ use crate::base::error::Error;
 use crate::base::ids::Offset;
 use crate::base::text::{counted, join_and};
 use crate::diagnosis::{NotChecked, Unchecked};
-use crate::evidence::IdCollision;
 use crate::evidence::series::Catalog;
+use crate::evidence::{IdCollision, IncompleteState, describe_lost_records};
 use crate::history::{Contradiction, HistoryBounds};
+use crate::image::State;
 use crate::log::{Log, Moment};
 use crate::model::Kind;
 use crate::plan::Assessment;
@@ -67,6 +68,19 @@ pub(crate) fn of_unread_files(catalog: &Catalog, is_verdict: bool) -> Vec<Caveat
         caveats.push(Caveat { code: CaveatCode::NotRead, summary, is_doubt: is_verdict });
     }
     caveats
+}
+
+/// What any answer says first if `state` lacks the records of a newer Kafka, a sentence each.
+pub(crate) fn of_unknown_records(state: &State) -> Vec<String> {
+    IncompleteState::from_state(state).map(|it| it.summary).unwrap_or_default()
+}
+
+/// The same if it lacks other records. A diagnosis needs no such line, since damage is its subject.
+pub(crate) fn of_lost_records(state: &State) -> Option<String> {
+    if !state.has_unaccepted_damage() {
+        return None;
+    }
+    Some(format!("This answer may be incomplete: {}.", describe_lost_records(state)?))
 }
 
 pub(crate) fn of_left_out_copies(catalog: &Catalog) -> Vec<Caveat> {

@@ -6,8 +6,8 @@
 
 pub(crate) mod access;
 pub(crate) mod check;
-pub(crate) mod dead_node;
 pub(crate) mod diff;
+pub(crate) mod doubts;
 pub(crate) mod history;
 pub(crate) mod input;
 pub(crate) mod maintenance;

@@ -4,7 +4,7 @@
 //! The exit status is derived here and nowhere else.
 
 use super::caveat::Caveat;
-use super::problem::{Defects, Severity};
+use super::problem::{Code, Defect, Defects, Severity};
 use std::collections::BTreeSet;
 
 /// What the known facts say.
@@ -36,6 +36,8 @@ pub(crate) enum Doubt {
     UnreadFile,
     /// A part of the request failed.
     Error,
+    /// `--strict` accepts no damaged or unknown data, even if that is harmless.
+    Strictness,
 }
 
 impl Doubt {
@@ -121,6 +123,13 @@ impl Headline {
     }
 }
 
+/// The first error that is about damaged data, or else the first such warning.
+pub(crate) fn find_worst_damage(defects: &Defects) -> Option<&Defect> {
+    [Severity::Error, Severity::Warning].into_iter().find_map(|severity| {
+        defects.stored().iter().find(|it| it.severity == severity && it.code.is_data_damage())
+    })
+}
+
 /// The result of a command that ran to its end.
 #[derive(Clone, Debug, Default)]
 #[must_use]
@@ -178,6 +187,26 @@ impl Answer {
     pub(crate) fn with_defects(mut self, defects: &Defects) -> Self {
         self.add_defects(defects);
         self
+    }
+
+    /// Applies `--strict` to its defects. A headline that would look like a pass then says so
+    /// first. Applying it again changes nothing.
+    pub(crate) fn with_strictness(mut self, is_strict: bool) -> Self {
+        // An unknown tag is only a note, but it is unknown data all the same.
+        let has_unknown_tag = || self.defects.counts().any(|(code, ..)| code == Code::UnknownTag);
+        if !is_strict || (self.worst_damage().is_none() && !has_unknown_tag()) {
+            return self;
+        }
+
+        if self.status() == AnswerStatus::Clear {
+            let line = "Fails --strict, because the files have damaged or unknown data.";
+            self.headline.lines.insert(0, (line.to_owned(), Emphasis::Warning));
+        }
+        self.with_doubts([Doubt::Strictness])
+    }
+
+    pub(crate) fn worst_damage(&self) -> Option<&Defect> {
+        find_worst_damage(&self.defects)
     }
 
     pub(crate) fn add_doubt(&mut self, doubt: Doubt) {

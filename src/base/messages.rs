@@ -1,6 +1,7 @@
 //! Notes that wait until the caller shows them.
 
 use super::caveat::Caveat;
+use super::text::says;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// Messages without duplicates. Clones share them.
@@ -12,6 +13,8 @@ struct Messages {
     texts: Vec<String>,
     taken_count: usize,
     caveats: Vec<Caveat>,
+    /// The text of the last page that was shown.
+    page: String,
 }
 
 impl MessageQueue {
@@ -36,10 +39,16 @@ impl MessageQueue {
         self.lock().caveats.clone()
     }
 
+    /// From now on, leaves out the messages that this text of a page has.
+    pub(crate) fn omit_those_in(&self, page: String) {
+        self.lock().page = page;
+    }
+
     /// Takes the messages that are new since the last call.
     pub(crate) fn take_new(&self) -> Vec<String> {
         let mut messages = self.lock();
-        let new = messages.texts[messages.taken_count..].to_vec();
+        let mut new = messages.texts[messages.taken_count..].to_vec();
+        new.retain(|message| !says(&messages.page, message));
         messages.taken_count = messages.texts.len();
         new
     }

@@ -21,6 +21,7 @@ use crate::log::{
     file_name,
 };
 use crate::record::schema::{Schemas, SuppliedSchemas};
+use crate::render::Page;
 use crate::source::ArchiveCache;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -233,6 +234,28 @@ impl Context {
             .take_new()
             .into_iter()
             .for_each(|warning| self.warnings.push_unique(warning));
+    }
+
+    /// Prints the page of an answer. No note or warning repeats what it says.
+    pub(crate) fn show_answer(
+        &self,
+        page: &Page,
+        console: &mut Console<'_>,
+    ) -> std::io::Result<()> {
+        if !self.flags.quiet {
+            self.notes.omit_those_in(page.sentences());
+            self.warnings.omit_those_in(page.sentences());
+        }
+        console.show(page)
+    }
+
+    /// Prints only the pending warnings, unless `--quiet`. The notes wait for the answer's end.
+    pub(crate) fn print_queued_warnings(&self, console: &mut Console<'_>) {
+        if !self.flags.quiet {
+            for warning in self.warnings.take_new() {
+                let _ = console.note(&warning);
+            }
+        }
     }
 
     /// Prints the pending notes and warnings about how the inputs were read, unless `--quiet`.

@@ -1,6 +1,6 @@
 //! Finds out whether the latest state was read from a node that is dead.
 
-use crate::answers::dead_node::find_caveat;
+use crate::answers::doubts::dead_node::find_caveat;
 use crate::base::caveat::Caveat;
 use crate::cli::context::{Context, InputRequest};
 use crate::evidence::Cluster;

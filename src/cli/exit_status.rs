@@ -1,6 +1,6 @@
 //! How a command ends: its exit status, and what stderr says about it.
 
-use crate::base::answer::{Answer, AnswerStatus};
+use crate::base::answer::{Answer, AnswerStatus, Doubt, find_worst_damage};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{
@@ -92,7 +92,7 @@ pub(crate) fn report_result(
     console: &mut Console<'_>,
 ) -> u8 {
     match result {
-        Ok(answer) => report_answer(&answer, is_strict, console),
+        Ok(answer) => report_answer(&answer.with_strictness(is_strict), console),
         Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
             if kind == CommandKind::View { EXIT_OK } else { EXIT_SIGPIPE }
         }
@@ -195,18 +195,10 @@ fn is_half_applied(path: &Path) -> bool {
     })
 }
 
-/// Prints the worst damage and how much more there is. Returns whether there was any.
-pub(crate) fn report_damage(defects: &Defects, console: &mut Console<'_>) -> bool {
+/// Prints the worst damage and how much more there is.
+pub(crate) fn report_damage(defects: &Defects, console: &mut Console<'_>) {
+    let Some(worst) = find_worst_damage(defects) else { return };
     let severities = [Severity::Error, Severity::Warning];
-    let first = |severity| {
-        defects
-            .stored()
-            .iter()
-            .find(|defect| defect.severity == severity && defect.code.is_data_damage())
-    };
-    let Some(worst) = severities.into_iter().find_map(first) else {
-        return false;
-    };
     let describe_others = |severity| {
         let counts =
             defects.counts().filter(|(code, level, _)| *level == severity && code.is_data_damage());
@@ -227,19 +219,15 @@ pub(crate) fn report_damage(defects: &Defects, console: &mut Console<'_>) -> boo
     };
     let line = format!("{}[{}]: {location}{}{others}", worst.severity, worst.code, worst.summary);
     let _ = console.message(&line);
-    true
 }
 
 /// The exit status of a command that completed.
-fn report_answer(answer: &Answer, is_strict: bool, console: &mut Console<'_>) -> u8 {
-    let is_damaged = report_damage(answer.defects(), console);
-    // An unknown tag is only a note, but it is unknown data all the same.
-    if is_strict
-        && (is_damaged || answer.defects().counts().any(|(code, ..)| code == Code::UnknownTag))
-    {
+fn report_answer(answer: &Answer, console: &mut Console<'_>) -> u8 {
+    report_damage(answer.defects(), console);
+    if answer.has_doubt(Doubt::Strictness) {
+        let is_damaged = answer.worst_damage().is_some();
         let code = if is_damaged { String::new() } else { format!(" [{}]", Code::UnknownTag) };
         let _ = writeln!(console.err, "error: --strict: found damaged or unknown data{code}");
-        return EXIT_ERROR;
     }
     match answer.status() {
         AnswerStatus::Clear => EXIT_OK,

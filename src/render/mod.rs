@@ -18,15 +18,14 @@ mod wrap;
 pub(crate) use link::Link;
 pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, field_rows};
 pub(crate) use pages::details::fields_page;
-pub(crate) use pages::info::{
-    describe_last_record, describe_not_checked, log_identity_rows, roles,
-};
+pub(crate) use pages::info::{describe_last_record, log_identity_rows, roles};
 pub(crate) use pages::plan::{
     BACKUP_NOTE, asks_for_backup, fix_rows, loss_on_start_rows, step_rows,
 };
 pub(crate) use pages::problem::{consequence_row, evidence_rows, partition_filter_for};
 pub(crate) use wrap::{wrap_hanging, wrap_text};
 
+use crate::answers::doubts::DoubtLines;
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::problem::Severity;
 use crate::base::text::{
@@ -277,6 +276,30 @@ impl Page {
         for (line, emphasis) in headline.lines() {
             self.line(line, Tone::from_emphasis(emphasis));
         }
+    }
+
+    pub(crate) fn add_doubts(&mut self, doubts: DoubtLines) {
+        for sentence in doubts.sentences {
+            self.line(sentence, None);
+        }
+        self.optional_line(doubts.not_checked, Some(Tone::Dim));
+    }
+
+    /// The same below an empty line. Without doubts it adds nothing.
+    pub(crate) fn add_closing_doubts(&mut self, doubts: DoubtLines) {
+        if !doubts.is_empty() {
+            self.blank_line();
+            self.add_doubts(doubts);
+        }
+    }
+
+    /// Its running text, without any rows or tables.
+    pub(crate) fn sentences(&self) -> String {
+        let lines = self.blocks.iter().filter_map(|block| match block {
+            Block::Text(text, _) => Some(text.as_str()),
+            _ => None,
+        });
+        Vec::from_iter(lines).join(" ")
     }
 
     fn linked_line(&mut self, row: Row) {

@@ -5,9 +5,10 @@ mod wording;
 
 pub(crate) use wording::on_nodes;
 
+use super::doubts::{Doubts, describe_assumed_values};
 use crate::base::answer::{Answer, Conclusion, Doubt, Emphasis, Headline};
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{HumanTime, counted, to_sentence};
+use crate::base::text::{Detail, HumanTime, counted, to_sentence};
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::{Image, State};
 use crate::log::Moment;
@@ -70,7 +71,12 @@ impl<'a> AccessReview<'a> {
         if let Some((doubt, operation)) = doubt.zip(filter.operation)
             && is_verdict
         {
-            review.summary = describe_doubtful_answer(authorizer, scope, operation, doubt);
+            let is_custom = matches!(doubt, AuthorizerDoubt::OtherClass(_));
+            review.summary = if is_custom && authorizer.answer(scope, operation) == Permission::No {
+                describe_open_answer(authorizer, scope, operation, &unseen)
+            } else {
+                describe_doubtful_answer(authorizer, scope, operation, doubt)
+            };
         }
         review.note_other_settings(history);
 
@@ -190,21 +196,28 @@ impl<'a> AccessReview<'a> {
         let answer = answer.with_caveats(self.caveats.iter().cloned());
         let emphasis = if answer.is_unknown() { Emphasis::Warning } else { Emphasis::Calm };
         let mut headline = Headline::new(&self.summary, emphasis);
-        let assumptions = self.caveats.iter().filter(|caveat| self.is_assumed_by_yes(caveat));
-        headline.push_all(assumptions.map(|it| it.summary.clone()), Emphasis::Plain);
+        let premises = self.gather_doubts(state.image()).first_lines(Detail::Overview);
+        headline.push_all(premises.sentences, Emphasis::Plain);
         answer.with_headline(headline)
     }
 
-    /// The gaps and the caveats in words, apart from those that the headline has.
-    pub(crate) fn closing_remarks(&self) -> Vec<String> {
-        let others = self.caveats.iter().filter(|caveat| !self.is_assumed_by_yes(caveat));
-        self.gaps.iter().map(Gap::to_string).chain(others.map(|it| it.summary.clone())).collect()
-    }
-
-    fn is_assumed_by_yes(&self, caveat: &Caveat) -> bool {
-        self.permission == Some(Permission::Yes)
-            && !caveat.is_doubt
-            && matches!(caveat.code, CaveatCode::AssumedConfigs | CaveatCode::AssumedUnchanged)
+    /// The gaps and the caveats. The headline of the answer has their first lines.
+    pub(crate) fn gather_doubts(&self, image: &Image) -> Doubts {
+        use CaveatCode::{AssumedConfigs, AssumedUnchanged};
+        let mut doubts = Doubts {
+            open: self.gaps.iter().map(Gap::to_string).collect(),
+            is_of_pass: self.permission == Some(Permission::Yes),
+            ..Doubts::default()
+        };
+        for caveat in &self.caveats {
+            if !caveat.is_doubt && matches!(caveat.code, AssumedConfigs | AssumedUnchanged) {
+                doubts.assumptions.push(caveat.summary.clone());
+            } else {
+                doubts.open.push(caveat.summary.clone());
+            }
+        }
+        doubts.assumptions.extend(describe_assumed_values(image.log()));
+        doubts
     }
 
     fn undermine(&mut self, doubt: Doubt, introduction: &str) {

@@ -108,7 +108,8 @@ pub(super) fn describe_doubtful_answer(
     format!("Unknown whether {who} may {operation} {what}. {why}, but {}.", doubt.to_clause())
 }
 
-/// The answer with its condition, if it depends on settings that were not seen.
+/// The answer with its condition, if it depends on settings that were not seen, or on the rules of
+/// a custom authorizer.
 pub(super) fn describe_open_answer(
     authorizer: &Authorizer,
     scope: &Scope,
@@ -131,10 +132,13 @@ pub(super) fn describe_open_answer(
     let mut conditions = vec![
         (SUPER_USERS_KEY, format!("{who} is a super user")),
         (ALLOW_EVERYONE_KEY, format!("{ALLOW_EVERYONE_KEY} is true")),
-        (AUTHORIZER_KEY, "the authorizer is off".to_owned()),
+        (AUTHORIZER_KEY, "the authorizer is off or custom".to_owned()),
     ];
     conditions.retain(|(key, _)| unseen.keys().contains(key));
-    let conditions = Vec::from_iter(conditions.into_iter().map(|(_, condition)| condition));
+    let mut conditions = Vec::from_iter(conditions.into_iter().map(|(_, condition)| condition));
+    if authorizer.settings.custom_authorizer().is_some() {
+        conditions.insert(0, "the custom authorizer allows it".to_owned());
+    }
     let condition = match conditions.split_last() {
         None => "the nodes' settings allow it".to_owned(),
         Some((only, [])) => only.clone(),

@@ -8,7 +8,7 @@ use crate::plan::Assessment;
 use std::collections::BTreeSet;
 
 /// Why a check could not see. The texts are not escaped.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct BlindSpot {
     pub message: String,
     pub hint: Option<&'static str>,

@@ -4,11 +4,14 @@
 use super::opening::{self, Opening};
 use super::summary::ClusterSummary;
 use super::{Check, CheckAnswer, CheckCommand, CheckFindings, copies, describe_doubts, start};
+use crate::answers::doubts::{Doubts, describe_assumed_values};
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::caveat::Caveat;
 use crate::base::problem::Severity;
 use crate::base::text::to_sentence;
-use crate::diagnosis::{Cause, NotChecked, describe_assumptions, without_older_records};
+use crate::diagnosis::{
+    Cause, NotChecked, count_by_severity, describe_assumptions, without_older_records,
+};
 use crate::plan::Assessment;
 use crate::predict::Verdict;
 
@@ -27,8 +30,12 @@ pub(crate) struct ClusterAnswer {
     pub problems: Vec<usize>,
     /// The others.
     pub notes: Vec<usize>,
-    /// The warnings and errors that it leaves out, although the user has not dismissed them.
-    pub hidden: Vec<usize>,
+    /// That of the worst selected warning or error.
+    pub severity: Option<Severity>,
+    /// How many warnings and errors it leaves out.
+    pub hidden_count: usize,
+    /// Those of them that the user has not dismissed.
+    undismissed: Vec<usize>,
     /// How many objects and places the baseline accepts.
     pub accepted_count: u64,
     /// Whether the answer of `verify` is that the files are intact.
@@ -39,9 +46,7 @@ pub(crate) struct ClusterAnswer {
     pub first_backup: Option<String>,
     /// Which copy has all that the others have, as a sentence.
     pub copy_to_keep: Option<String>,
-    pub not_checked: Vec<NotChecked>,
-    /// What the prediction of a start rests on, a clause each. Only a verbose answer has them.
-    pub assumptions: Vec<String>,
+    pub doubts: Doubts,
 }
 
 impl ClusterAnswer {
@@ -57,10 +62,7 @@ impl ClusterAnswer {
         answer.is_intact = answer.finds_no_damage(check, findings, assessment);
         answer.has_steps = answer.needs_steps(check, assessment);
         answer.first_backup = answer.describe_backup_before_start(assessment);
-        answer.not_checked = find_not_checked(check, findings, assessment);
-        if check.is_verbose {
-            answer.assumptions = find_assumptions(assessment);
-        }
+        answer.doubts = answer.find_doubts(check, findings, judged, assessment);
         // A copy that could not be read may be newer.
         if check.compares_copies(assessment) && !findings.has_read_error {
             answer.copy_to_keep = copies::describe_copy_to_keep(assessment);
@@ -71,6 +73,7 @@ impl ClusterAnswer {
             CheckCommand::Info => summary.clone(),
             _ => Opening { check, findings, judged, assessment, answer: &answer }.compose(),
         };
+        answer.opening.append(answer.describe_undismissed(assessment, findings.audit_command));
 
         answer.headline = answer.describe_what_outranks_summary(findings, judged);
         match findings.failed_server_log() {
@@ -89,11 +92,10 @@ impl ClusterAnswer {
         judged: &CheckAnswer,
     ) -> Headline {
         let doubts = judged.answer.doubtful_caveats().filter(|it| self.caveats.contains(it));
-        let mut lines = describe_doubts(doubts);
-        if let Some(reason) = &judged.doubt_about_start {
-            let line = format!("Cannot tell whether a start is safe, because {reason}.");
-            lines.push(line, Emphasis::Warning);
-        }
+        let mut lines = judged.answer.headline().clone();
+        lines.append(describe_doubts(doubts));
+        let of_start = judged.describe_unproven_start();
+        lines.push_all(of_start.map(|doubt| to_sentence(&doubt)), Emphasis::Warning);
         // Among several clusters, the older copies may be those of another one.
         if findings.clusters.len() == 1 {
             lines.append(opening::of_older_copies(findings));
@@ -125,10 +127,66 @@ impl ClusterAnswer {
                     answer.notes.push(index);
                 }
             } else if cause.needs_action() && !filter.is_suppressed(cause) {
-                answer.hidden.push(index);
+                answer.undismissed.push(index);
             }
         }
+
+        let actionable = answer.selected_causes(assessment).filter(|cause| cause.needs_action());
+        let severities = Vec::from_iter(actionable.map(|cause| cause.problem.severity));
+        answer.hidden_count = diagnosis.actionable_causes().count() - severities.len();
+        answer.severity = severities.into_iter().max();
         answer
+    }
+
+    /// A command that selects some problems must not make the cluster look better than it is.
+    fn describe_undismissed(&self, assessment: &Assessment, audit_command: &str) -> Headline {
+        let causes = &assessment.diagnosis.causes;
+        let others = Vec::from_iter(self.undismissed.iter().map(|index| &causes[*index]));
+        let Some(worst) = others.first() else { return Headline::default() };
+
+        let has = if self.problems.is_empty() { "has" } else { "also has" };
+        let count = count_by_severity(&others);
+        let which = if others.len() == 1 { "" } else { "the worst: " };
+        let title = worst.title(&assessment.cluster);
+        Headline::new(
+            format!("The cluster {has} {count} ({which}{title}). Run `{audit_command}`."),
+            Emphasis::from(Some(worst.problem.severity)),
+        )
+    }
+
+    fn find_doubts(
+        &self,
+        check: &Check<'_>,
+        findings: &CheckFindings<'_>,
+        judged: &CheckAnswer,
+        assessment: &Assessment,
+    ) -> Doubts {
+        let mut doubts = Doubts::default();
+        if check.is_verbose {
+            let Assessment { cluster, diagnosis, .. } = assessment;
+            for clause in describe_assumptions(cluster, &diagnosis.outcome) {
+                doubts.assumptions.push(format!("this answer assumes that {clause}"));
+            }
+            // The problems and "Not checked" say why a simulation without loss is not enough.
+            if let Verdict::Unknown(unknown) = diagnosis.simulated {
+                let (_, reason) = unknown.code_and_clause();
+                doubts
+                    .open
+                    .push(format!("it is unknown whether a start is safe, because {reason}"));
+            }
+        }
+        // Its page has a row for the limits of its headline, and no room for more.
+        if check.command == CheckCommand::Info {
+            return doubts;
+        }
+
+        // The headline has the other caveats.
+        let remarks = self.caveats.iter().filter(|caveat| !caveat.is_doubt);
+        doubts.assumptions.extend(remarks.map(|caveat| caveat.summary.clone()));
+        doubts.assumptions.extend(describe_assumed_values(&assessment.cluster.best_node().log));
+        doubts.not_checked = find_not_checked(check, findings, assessment);
+        doubts.is_of_pass = judged.is_pass(check, !self.problems.is_empty());
+        doubts
     }
 
     pub(crate) fn selected_causes<'a>(
@@ -169,7 +227,7 @@ impl ClusterAnswer {
         let has_new_voters = assessment.cluster.new_voter_list().is_some();
         // No problem says that a start needs an order or a precaution.
         let has_hidden_risk = assessment.diagnosis.risk_on_start().is_some();
-        let has_problems = !self.problems.is_empty() || !self.hidden.is_empty();
+        let has_problems = !self.problems.is_empty() || !self.undismissed.is_empty();
         has_problems || is_wanted_for_copies || has_new_voters || has_hidden_risk
     }
 
@@ -186,19 +244,6 @@ impl ClusterAnswer {
         }
         Some(to_sentence(&backup.fix.text()))
     }
-}
-
-fn find_assumptions(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<String> {
-    let mut clauses = Vec::new();
-    for clause in describe_assumptions(cluster, &diagnosis.outcome) {
-        clauses.push(format!("this answer assumes that {clause}"));
-    }
-    // The problems and "Not checked" already say why a simulation without loss is not enough.
-    if let Verdict::Unknown(unknown) = diagnosis.simulated {
-        let (_, reason) = unknown.code_and_clause();
-        clauses.push(format!("it is unknown whether a start is safe, because {reason}"));
-    }
-    clauses
 }
 
 fn find_not_checked(

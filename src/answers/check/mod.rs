@@ -25,10 +25,12 @@ pub(crate) use summary::advice::{
 };
 pub(crate) use summary::{ClusterSummary, Standing, limits_of_headline, summarize_clusters};
 
-use super::dead_node;
-use crate::base::answer::{Answer, Conclusion, Doubt, Emphasis, Headline};
+use super::doubts::{Doubts, dead_node};
+use super::input::of_unknown_records;
+use crate::base::answer::{Answer, AnswerStatus, Conclusion, Doubt, Emphasis, Headline};
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Problem, Severity};
+use crate::base::text::{says, to_sentence};
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rules::RULES;
 use crate::diagnosis::{Cause, CauseFilter, Diagnosis};
@@ -38,6 +40,7 @@ use crate::history::Gap;
 use crate::image::Progress;
 use crate::log::ServerProperties;
 use crate::plan::Assessment;
+use itertools::Itertools as _;
 use server_log::ServerLogAnswer;
 use std::collections::BTreeSet;
 
@@ -80,6 +83,8 @@ pub(crate) struct CheckFindings<'a> {
     pub is_recovery_plan: bool,
     /// Set if files contradict a past state. For the latest state, that is a problem instead.
     pub doubt_about_moment: Option<Doubt>,
+    /// The command line that audits the same paths.
+    pub audit_command: &'a str,
 }
 
 impl<'a> CheckFindings<'a> {
@@ -112,6 +117,8 @@ pub(crate) struct CheckAnswer {
     pub blind_spot: Option<BlindSpot>,
     /// What concerns no single cluster, unless that is the headline.
     pub about_paths: Headline,
+    /// Those about `server.properties` files that were passed without any metadata.
+    pub doubts_about_files: Doubts,
     /// One for each cluster that was found.
     pub clusters: Vec<ClusterAnswer>,
     /// Why a start that must be safe is not proven so, as a clause. It is not escaped.
@@ -129,19 +136,66 @@ impl CheckAnswer {
         Some(reasons.next().unwrap_or("the files cannot tell; see standard error"))
     }
 
-    /// Makes the doubts and the first of the other parts the headline of the whole answer.
-    fn with_leading_part(mut self, findings: &CheckFindings<'_>) -> Self {
-        let mut headline = describe_doubts(self.answer.doubtful_caveats());
+    fn describe_unproven_start(&self) -> Option<String> {
+        let reason = self.doubt_about_start.as_ref()?;
+        Some(format!("cannot tell whether a start is safe, because {reason}"))
+    }
+
+    /// What the headline says about the status, for output that has no page.
+    pub(crate) fn explain_status(&self) -> Vec<BlindSpot> {
+        let of_start =
+            self.describe_unproven_start().map(|message| BlindSpot { message, hint: None });
+        self.blind_spot.iter().cloned().chain(of_start).collect()
+    }
+
+    /// Whether a reader would take it for a go-ahead, and stop after its first lines.
+    fn is_pass(&self, check: &Check<'_>, has_problems: bool) -> bool {
+        self.answer.status() == AnswerStatus::Clear
+            && (check.least_severity.is_some() || !has_problems)
+    }
+
+    /// What decides the status, or puts every cluster's answer in doubt, unless `rest` says it.
+    fn describe_reservations(&self, findings: &CheckFindings<'_>, rest: &str) -> Headline {
+        let mut lines = self.answer.headline().clone();
+        let nodes = findings.clusters.iter().flat_map(|it| &it.cluster.nodes);
+        let unknown = nodes.flat_map(|node| of_unknown_records(node.state())).unique();
+        lines.push_all(unknown.filter(|line| !says(rest, line)), Emphasis::Plain);
+
+        lines.append(describe_doubts(self.answer.doubtful_caveats()));
+        // Without a hint, it is the unknown health with which the cluster's own lines begin.
+        if let Some(BlindSpot { message, hint: Some(hint) }) = &self.blind_spot {
+            lines.push(format!("Cannot tell, because {message}."), Emphasis::Warning);
+            lines.push(to_sentence(hint), Emphasis::Plain);
+        }
+        if let Some(doubt) = self.describe_unproven_start()
+            && !says(rest, &doubt)
+        {
+            lines.push(to_sentence(&doubt), Emphasis::Warning);
+        }
+        lines
+    }
+
+    /// Makes the reservations and the first of the other parts the headline of the whole answer.
+    fn with_leading_part(mut self, command: CheckCommand, findings: &CheckFindings<'_>) -> Self {
+        let mut part = Headline::default();
         if findings.is_recovery_plan {
             // The other parts are about the state after the plan, so they follow its changes.
         } else if let Some(log) = findings.server_log {
             let emphasis = if log.has_open_failure { Emphasis::Error } else { Emphasis::Calm };
-            headline.push(&log.headline, emphasis);
+            part.push(&log.headline, emphasis);
         } else if !self.about_paths.is_empty() {
-            headline.append(std::mem::take(&mut self.about_paths));
+            part = std::mem::take(&mut self.about_paths);
         } else if let [cluster] = self.clusters.as_mut_slice() {
-            headline.append(std::mem::take(&mut cluster.opening));
+            part = std::mem::take(&mut cluster.opening);
         }
+
+        let mut rest = part.text();
+        if command == CheckCommand::Info {
+            // Its page has the headline of each cluster.
+            rest.extend(self.clusters.iter().map(|cluster| cluster.headline.text()));
+        }
+        let mut headline = self.describe_reservations(findings, &rest);
+        headline.append(part);
         Self { answer: self.answer.with_headline(headline), ..self }
     }
 }
@@ -255,6 +309,7 @@ impl Check<'_> {
         if self.is_strict {
             let nodes = findings.clusters.iter().flat_map(|it| &it.cluster.nodes);
             nodes.for_each(|node| judged.answer.add_defects(node.defects()));
+            judged.answer = judged.answer.with_strictness(true);
         }
         Some(self.describe(judged, findings, unseen_by_cluster))
     }
@@ -270,11 +325,18 @@ impl Check<'_> {
             let cluster = ClusterAnswer::new(self, findings, &judged, assessment, unseen);
             judged.clusters.push(cluster);
         }
+        if let Some(audit) = findings.config_files {
+            judged.doubts_about_files = Doubts {
+                not_checked: audit.not_checked.clone(),
+                is_of_pass: judged.is_pass(self, !audit.problems.is_empty()),
+                ..Doubts::default()
+            };
+        }
         judged.about_paths = match findings.clusters {
             all @ [_, _, ..] if self.command == CheckCommand::Info => summarize_clusters(all),
             _ => opening::of_paths(findings),
         };
-        judged.with_leading_part(findings)
+        judged.with_leading_part(self.command, findings)
     }
 
     fn compares_copies(&self, assessment: &Assessment) -> bool {

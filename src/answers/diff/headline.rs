@@ -140,9 +140,7 @@ impl DiffAnswer {
     /// Whether a gate on risks has passed on something that it assumes or has not compared.
     fn is_premise(&self, caveat: &Caveat) -> bool {
         use CaveatCode::{AssumedConfigs, AssumedUnchanged, NotCompared};
-        self.has_gate_on_risks
-            && self.verdict.status() == AnswerStatus::Clear
-            && matches!(caveat.code, AssumedConfigs | AssumedUnchanged | NotCompared)
+        self.is_pass() && matches!(caveat.code, AssumedConfigs | AssumedUnchanged | NotCompared)
     }
 
     /// Whether the headline states this caveat, so that no note has to.

@@ -20,7 +20,7 @@ pub(crate) use notes::Shown;
 pub(crate) use plan::PlanAnswer;
 pub(crate) use preview::Preview;
 
-use crate::base::answer::{Answer, Conclusion, Doubt};
+use crate::base::answer::{Answer, AnswerStatus, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, join_and};
 use crate::diff::{Action, Comparison, SummaryRow, Totals, is_reversed};
@@ -242,6 +242,11 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
 impl DiffAnswer {
     pub(crate) fn is_tripped(&self) -> bool {
         self.verdict.conclusion() == Conclusion::Failed
+    }
+
+    /// Whether a gate on risks lets the changes through.
+    pub(crate) fn is_pass(&self) -> bool {
+        self.has_gate_on_risks && self.verdict.status() == AnswerStatus::Clear
     }
 
     pub(crate) fn has_rows(&self) -> bool {

@@ -4,15 +4,17 @@ pub(crate) mod outage;
 pub(crate) mod outage_rows;
 pub(crate) mod outage_wording;
 pub(crate) mod request;
-pub(crate) mod request_rows;
-pub(crate) mod request_wording;
+mod request_rows;
+pub(crate) mod request_steps;
+mod request_wording;
 pub(crate) mod row;
 
+use super::doubts::{Doubts, describe_assumed_values};
 use crate::base::answer::{Answer, AnswerStatus, Doubt, Emphasis, Headline};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
-use crate::base::text::{Thousands, counted, sentence_to_clause, to_sentence};
-use crate::diagnosis::{NotChecked, without_older_records};
+use crate::base::text::{Thousands, counted, sentence_to_clause};
+use crate::diagnosis::without_older_records;
 use crate::plan::{Assessment, Premises};
 
 /// Why no step can be judged on these files.
@@ -63,11 +65,13 @@ pub(crate) struct StepAnswer {
     pub answer: Answer,
     /// Whether the cluster must be repaired first. Nothing but the headline applies then.
     pub is_refusal: bool,
-    /// What the files leave open, and what settles it.
-    pub open_questions: Vec<String>,
-    /// The other limits, unless the headline has them.
-    pub notes: Vec<String>,
-    pub not_checked: Vec<NotChecked>,
+    pub doubts: Doubts,
+}
+
+impl StepAnswer {
+    pub(crate) fn with_strictness(self, is_strict: bool) -> Self {
+        Self { answer: self.answer.with_strictness(is_strict), ..self }
+    }
 }
 
 /// The words for a step that follow from the step alone.
@@ -91,7 +95,7 @@ impl StepBasis<'_> {
 
     /// Puts what the state of the cluster and of its files means around the words for a step.
     fn complete(self, answer: Answer, wording: StepWording) -> StepAnswer {
-        let mut notes = Vec::new();
+        let mut open = wording.open_questions;
         let mut headline = Headline::default();
         if let Some(reason) = &self.premises.unsafe_because {
             headline.push(format!("No: repair this cluster first. {reason}"), Emphasis::Error);
@@ -104,29 +108,28 @@ impl StepBasis<'_> {
                 if answer.is_unknown() {
                     headline.push(format!("Unknown: {}.", dead.summary), Emphasis::Warning);
                 } else if self.premises.error.is_none() {
-                    notes.push(to_sentence(&dead.summary));
+                    open.push(dead.summary.clone());
                 }
             }
             for (line, emphasis) in wording.headline.lines() {
                 headline.push(line, emphasis);
             }
             headline.push_all(self.describe_existing_error(), Emphasis::Warning);
-
-            // Nobody reads on after a yes.
-            let assumptions = wording.assumption.into_iter().chain(self.describe_lag());
-            if answer.status() == AnswerStatus::Clear {
-                headline.push_all(assumptions, Emphasis::Plain);
-            } else {
-                notes.extend(assumptions);
-            }
         }
 
+        let mut assumptions = Vec::from_iter(wording.assumption);
+        assumptions.extend(self.describe_lag());
+        assumptions.extend(describe_assumed_values(&self.assessment.cluster.best_node().log));
+        let doubts = Doubts {
+            open,
+            assumptions,
+            not_checked: without_older_records(&self.premises.not_checked),
+            is_of_pass: answer.status() == AnswerStatus::Clear,
+        };
         StepAnswer {
+            doubts: doubts.apart_from(&headline),
             answer: answer.with_headline(headline),
             is_refusal: self.premises.unsafe_because.is_some(),
-            open_questions: wording.open_questions,
-            notes,
-            not_checked: without_older_records(&self.premises.not_checked),
         }
     }
 

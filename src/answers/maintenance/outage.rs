@@ -4,7 +4,6 @@ use super::outage_wording::{describe_further_assumptions, headline_of_each, head
 use super::{Obstacle, StepAnswer, StepBasis, StepWording};
 use crate::base::answer::{Answer, AnswerStatus};
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::to_sentence;
 use crate::image::Image;
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage, PossibleHarm};
@@ -65,7 +64,7 @@ impl<'a> OutageReview<'a> {
             }
         };
         let doubts = PossibleHarm::of_all(self.judged_outages()).to_doubts();
-        let open_questions = Vec::from_iter(doubts.iter().map(|it| to_sentence(&it.summary)));
+        let open_questions = Vec::from_iter(doubts.into_iter().map(|it| it.summary));
         let wording = StepWording { headline, assumption, open_questions };
         self.basis.complete(self.judge(), wording)
     }

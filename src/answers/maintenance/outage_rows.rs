@@ -4,18 +4,56 @@ use super::outage_wording::{
     describe_further_assumptions, describe_impact, describe_stoppable_voters, part_name,
 };
 use super::row::{MAX_ROWS, StepRow};
+use crate::answers::doubts::dead_node;
 use crate::base::answer::Emphasis;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     MAX_LISTED, Thousands, counted, join_all_with_noun, join_and, join_examples, join_with_noun,
 };
-use crate::plan::Premises;
+use crate::log::ServerProperties;
+use crate::plan::{Assessment, Premises};
 use crate::predict::outage::{AffectedPartition, Impact, Outage, RemainingVoters};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 const BROKER: &str = "Broker";
+
+/// What keeps `whatif` from passing, whichever broker it is asked about.
+#[derive(Debug)]
+pub(crate) struct StopDoubts {
+    has_unread_file: bool,
+    /// A clause and a sentence.
+    dead_node: Option<String>,
+}
+
+impl StopDoubts {
+    /// The `given` files may be those of any nodes.
+    pub(crate) fn new(
+        Assessment { cluster, .. }: &Assessment,
+        given: &[ServerProperties],
+        has_unread_file: bool,
+        is_past: bool,
+    ) -> Self {
+        let dead_node = if is_past { None } else { dead_node::find_doubt(cluster, given) };
+        Self { has_unread_file, dead_node: dead_node.map(|caveat| caveat.summary) }
+    }
+
+    /// Harm that was found stands, unless a file could contradict it.
+    fn describe_effect(&self, outage: &Outage<'_>) -> StepRow {
+        let impact = describe_impact(outage);
+        let text = if self.has_unread_file {
+            format!("unknown, because a file was not read. By the others, {impact}")
+        } else if outage.is_harmful() {
+            impact
+        } else if self.dead_node.is_some() {
+            format!("unknown. As of the last record, {impact}")
+        } else {
+            return StepRow::new("Effect", impact);
+        };
+        StepRow::new("Effect", text).with_emphasis(Emphasis::Warning)
+    }
+}
 
 /// What the page of a broker says about stopping it.
 pub(crate) enum StopSummary {
@@ -31,7 +69,12 @@ pub(crate) enum StopSummary {
 
 impl StopSummary {
     /// `is_incomplete` is whether the state lacks records.
-    pub(crate) fn new(outage: &Outage<'_>, premises: &Premises, is_incomplete: bool) -> Self {
+    pub(crate) fn new(
+        outage: &Outage<'_>,
+        premises: &Premises,
+        doubts: &StopDoubts,
+        is_incomplete: bool,
+    ) -> Self {
         if let Some(reason) = &premises.unknown_because {
             return Self::Unknown(format!("No prediction is possible. {reason}"));
         }
@@ -39,10 +82,6 @@ impl StopSummary {
             return Self::Refused(format!("Repair this cluster first. {reason}"));
         }
 
-        let mut effect = StepRow::new("Effect", describe_impact(outage));
-        if outage.is_harmful() {
-            effect = effect.with_emphasis(Emphasis::Warning);
-        }
         let mut details = Vec::new();
         if !outage.affected_partitions.is_empty() {
             details.push(StepRow::new("Topics", describe_topics(outage)));
@@ -55,7 +94,8 @@ impl StopSummary {
             let text = "some records, which are missing or cannot be read";
             details.push(StepRow::new("Not checked", text).with_emphasis(Emphasis::Warning));
         }
-        Self::Predicted { effect, details }
+        details.extend(doubts.dead_node.as_deref().map(StepRow::note));
+        Self::Predicted { effect: doubts.describe_effect(outage), details }
     }
 }
 

@@ -16,7 +16,7 @@ use crate::predict::upgrade::{
 /// What `preflight` finds for a request.
 pub(crate) struct RequestReview {
     pub preflight: Preflight,
-    pub subject: Subject,
+    pub(super) subject: Subject,
     pub step: StepAnswer,
 }
 

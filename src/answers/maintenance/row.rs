@@ -29,7 +29,7 @@ impl StepRow {
         Self::prose("warning:", text)
     }
 
-    fn prose(marker: &str, text: &str) -> Self {
+    pub(super) fn prose(marker: &str, text: &str) -> Self {
         Self { is_prose: true, ..Self::new(marker, to_sentence(text)) }
     }
 

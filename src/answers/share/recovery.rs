@@ -1,7 +1,7 @@
-//! The answer of `recover`: what its plan restores, and what is lost.
+//! The answers of `recover` and `apply`: what a plan restores, what is lost, and when to start.
 
 use crate::base::answer::{Answer, Doubt, Emphasis, Headline};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{ByteSize, Thousands, counted, join_and};
 use crate::plan::repair::{Certainty, Note, NoteCode, SimplerRepair};
 
 /// What planning a recovery has found.
@@ -10,8 +10,10 @@ pub(crate) struct RecoveryFindings<'a> {
     pub partition_count: usize,
     pub notes: &'a [Note],
     pub may_have_losses: bool,
-    /// Whether the plan relies on replicas in which damage may not have been found.
-    pub has_unread_replicas: bool,
+    /// The parts of replicas that the plan relies on, and in which damage may not have been found.
+    pub not_checked: Vec<String>,
+    /// The limit that `--deep` lifts. `None` if a bundle lacks those parts.
+    pub read_limit: Option<ByteSize>,
     pub simpler_repair: Option<SimplerRepair>,
 }
 
@@ -29,13 +31,78 @@ impl RecoveryFindings<'_> {
         let (losses, emphasis) = if self.may_have_losses {
             answer.add_doubt(Doubt::LostRecords);
             (describe_losses(self.notes), Emphasis::Error)
-        } else if self.has_unread_replicas {
+        } else if !self.not_checked.is_empty() {
             ("Not all of their messages were checked.", Emphasis::Calm)
         } else {
             ("No loss was found.", Emphasis::Calm)
         };
         headline.push(format!("This plan restores {topics} ({partitions}). {losses}"), emphasis);
+        // It bears on the steps below, so it cannot wait for the end of the page.
+        headline.push_all(self.describe_unread(), Emphasis::Plain);
         answer.with_headline(headline)
+    }
+
+    fn describe_unread(&self) -> Option<String> {
+        if self.not_checked.is_empty() {
+            return None;
+        }
+        let help = match &self.read_limit {
+            Some(limit) => format!("add --deep to read more than {limit}"),
+            None => "create the bundles again with --deep".to_owned(),
+        };
+        let unread = self.not_checked.join(", ");
+        Some(format!("Not checked: {unread}. If a disk may be damaged, {help}."))
+    }
+}
+
+/// One run of `apply`.
+pub(crate) struct Application<'a> {
+    pub plan_id: String,
+    pub cluster_id: &'a str,
+    pub node: i32,
+    /// All nodes of the plan.
+    pub nodes: Vec<i32>,
+    pub is_undo: bool,
+}
+
+impl Application<'_> {
+    /// What stands above the changes, before the user agrees to them.
+    pub(crate) fn announce(&self) -> Headline {
+        let Self { plan_id, cluster_id, node, .. } = self;
+        if !self.is_undo {
+            let line =
+                format!("This applies plan {plan_id} to node {node} of cluster {cluster_id}.");
+            return Headline::new(line, Emphasis::Calm);
+        }
+
+        let line = format!("This undoes plan {plan_id} on node {node}.");
+        let mut headline = Headline::new(line, Emphasis::Calm);
+        headline.push(
+            "Do not continue if any other node has been started since the plan was applied. The \
+             old files would no longer match the cluster.",
+            Emphasis::Warning,
+        );
+        headline
+    }
+
+    /// For when all changes have been made.
+    pub(crate) fn answer(&self) -> Answer {
+        let Self { plan_id, node, nodes, .. } = self;
+        let mut headline = Headline::default();
+        if self.is_undo {
+            headline.push(format!("Undid plan {plan_id} on node {node}."), Emphasis::Calm);
+            return Answer::shown().with_headline(headline);
+        }
+
+        headline.push(format!("Applied plan {plan_id} to node {node}."), Emphasis::Calm);
+        let next_step = if nodes.len() > 1 {
+            let nodes = join_and(nodes);
+            format!("Do not start any node until this plan has been applied to nodes {nodes}.")
+        } else {
+            "It is the only node in the plan, so you can start it now.".to_owned()
+        };
+        headline.push(next_step, Emphasis::Plain);
+        Answer::shown().with_headline(headline)
     }
 }
 

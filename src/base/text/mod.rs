@@ -35,7 +35,7 @@ pub(crate) use list::{
     join_examples_with_noun, join_with_noun,
 };
 pub(crate) use named::named;
-pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence, without_errno};
+pub(crate) use sentence::{capitalize, says, sentence_to_clause, to_sentence, without_errno};
 pub use shell::shell_quote;
 pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment, shell_quote_path};
 pub(crate) use similarity::{distance_if_similar, similar_names};

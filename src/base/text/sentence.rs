@@ -6,6 +6,12 @@ pub(crate) fn to_sentence(text: &str) -> String {
     capitalize(text) + end
 }
 
+/// Whether `text` has this clause or sentence, in either form.
+pub(crate) fn says(text: &str, statement: &str) -> bool {
+    let statement = statement.trim_end_matches('.');
+    text.contains(statement) || text.contains(&capitalize(statement))
+}
+
 /// Capitalizes the first word, unless it looks like a name (contains `-`, `.`, `+` or `/`).
 pub(crate) fn capitalize(text: &str) -> String {
     let is_name = text.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+', '/']));

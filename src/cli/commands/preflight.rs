@@ -159,7 +159,8 @@ pub(crate) fn run(args: &PreflightArgs, ctx: &Context, console: &mut Console<'_>
         KafkaVariantArg::Stock => KafkaVariant::Stock,
         KafkaVariantArg::Patched => KafkaVariant::Patched,
     });
-    let review = RequestReview::new(&request, overrides, variant, checked.basis());
+    let mut review = RequestReview::new(&request, overrides, variant, checked.basis());
+    review.step = review.step.with_strictness(ctx.flags.strict);
     let preflight = &review.preflight;
     let answer = &review.step.answer;
 
@@ -172,7 +173,7 @@ pub(crate) fn run(args: &PreflightArgs, ctx: &Context, console: &mut Console<'_>
             let envelope = Envelope::new(state, caveats);
             json::print(&Document { envelope, preflight, premises }, console.out)?;
         }
-        RowFormat::Text => console.show(&preflight_page(&review, args.verbose))?,
+        RowFormat::Text => ctx.show_answer(&preflight_page(&review, args.verbose), console)?,
         RowFormat::Jsonl | RowFormat::Csv => {
             checked.note_why_not_clear(answer, ctx);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;

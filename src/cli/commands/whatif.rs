@@ -172,7 +172,7 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
         None => OutageReview::of_each_broker(checked.basis()),
     };
     let outages = &review.outages;
-    let step = review.answer();
+    let step = review.answer().with_strictness(ctx.flags.strict);
     let answer = &step.answer;
 
     if args.format != RowFormat::Text {
@@ -188,7 +188,7 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
                 ctx.omit_requested_time();
             }
             let command = |part: &str| ctx.suggested_command(&["whatif"], paths, &[part]);
-            console.show(&whatif_page(&review, &step, basis, command))?;
+            ctx.show_answer(&whatif_page(&review, &step, basis, command), console)?;
         }
         RowFormat::Json => {
             let caveats = Caveats { others: answer.caveats(), ..checked.caveats.as_caveats() };

@@ -1,8 +1,8 @@
 //! Notes and warnings that wait to be printed.
 
+use crate::answers::input::{of_lost_records, of_unknown_records};
 use crate::base::messages::MessageQueue;
 use crate::base::text::escape_keeping_shell_quotes;
-use crate::evidence::{IncompleteState, describe_lost_records};
 use crate::image::State;
 use crate::render::wrap_hanging;
 use std::io::{self, Write};
@@ -26,20 +26,16 @@ pub(super) fn write_message(
 impl MessageQueue {
     /// Adds the warnings about a state with unknown records.
     pub(crate) fn warn_if_incomplete(&self, state: &State) {
-        let warnings = IncompleteState::from_state(state)
-            .into_iter()
-            .flat_map(|incomplete| incomplete.summary);
-        warnings.for_each(|warning| self.push_unique(warning));
+        for warning in of_unknown_records(state) {
+            self.push_unique(warning);
+        }
     }
 
-    /// Adds the warning that an answer is made from only a part of the state. A diagnosis needs
-    /// none, since damage is its subject.
+    /// Adds the warning that an answer is made from only a part of the state.
     pub(crate) fn warn_if_damaged(&self, state: &State) {
         self.warn_if_incomplete(state);
-        if state.has_unaccepted_damage()
-            && let Some(reason) = describe_lost_records(state)
-        {
-            self.push_unique(format!("This answer may be incomplete: {reason}."));
+        if let Some(warning) = of_lost_records(state) {
+            self.push_unique(warning);
         }
     }
 }

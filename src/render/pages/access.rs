@@ -3,7 +3,7 @@
 use crate::answers::access::{AccessReview, on_nodes};
 use crate::base::answer::Answer;
 use crate::base::ids::Timestamp;
-use crate::base::text::{HumanTime, truncate_end};
+use crate::base::text::{Detail, HumanTime, truncate_end};
 use crate::image::Image;
 use crate::model::access::{AccessFilter, Principal, Reason, Right};
 use crate::model::nodes::format_event_time;
@@ -21,9 +21,7 @@ pub(crate) fn access_page(review: &AccessReview<'_>, answer: &Answer, image: &Im
     }
 
     page.blank_line();
-    for remark in review.closing_remarks() {
-        page.line(remark, None);
-    }
+    page.add_doubts(review.gather_doubts(image).last_lines(Detail::Overview));
     page.optional_line(describe_last_record(image), Some(Tone::Dim));
     page
 }

@@ -11,7 +11,7 @@ use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Detail, HumanDuration, HumanTime, Thousands, counted, join_and};
-use crate::diagnosis::{Diagnosis, NotChecked, Situation};
+use crate::diagnosis::{Diagnosis, Situation};
 use crate::evidence::{Cluster, IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
 use crate::image::Image;
@@ -415,12 +415,10 @@ fn ranked_cluster_rows(
         rows.extend(operation_rows(diagnosis).into_iter().map(|row| (Priority::Medium, row)));
     }
 
-    let limits = limits_of_headline(diagnosis);
-    if !limits.is_empty() {
+    if let Some(text) = limits_of_headline(diagnosis).list_not_checked(detail) {
         // Beside an error, only what may explain it is left.
         let is_error = diagnosis.worst_severity() == Some(Severity::Error);
         let priority = if is_error { Priority::Essential } else { Priority::High };
-        let text = limits.iter().map(|entry| entry.text(detail)).join(", ");
         rows.push((priority, Row::new("Not checked", text)));
     }
     rows
@@ -442,12 +440,6 @@ fn operation_rows(diagnosis: &Diagnosis) -> Vec<Row> {
         last.text += &format!(" (and {} more)", Thousands(more as u64));
     }
     rows
-}
-
-/// What an answer could not take into account, as a sentence.
-pub(crate) fn describe_not_checked(entries: &[NotChecked], detail: Detail) -> Option<String> {
-    let list = entries.iter().map(|entry| entry.text(detail)).join(", ");
-    (!entries.is_empty()).then(|| format!("Not checked: {list}."))
 }
 
 /// `controller`, `broker`, both or neither.

@@ -1,16 +1,14 @@
 //! The pages of `recover` and `apply`.
 
+use crate::answers::share::Application;
 use crate::base::answer::Answer;
 use crate::base::text::{
-    ByteSize, Detail, HumanTime, ShortForm, Thousands, counted, join_and, sentence_to_clause,
+    Detail, HumanTime, ShortForm, Thousands, counted, join_and, sentence_to_clause,
     shell_quote_path,
 };
 use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
-use crate::recover::{
-    DEFAULT_READ_LIMIT_BYTES, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery,
-    RecoveryPlan,
-};
+use crate::recover::{DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -104,7 +102,7 @@ fn item_rows(note: &Note, verbose: bool) -> Vec<Row> {
     rows
 }
 
-fn node_ids(plan: &RecoveryPlan) -> Vec<i32> {
+pub(crate) fn node_ids(plan: &RecoveryPlan) -> Vec<i32> {
     plan.disks.iter().map(|disk| disk.node).unique().collect()
 }
 
@@ -182,21 +180,6 @@ fn recovery_fact_rows(recovery: &Recovery, verbose: bool) -> Vec<Row> {
     rows
 }
 
-/// `None` if every batch that the plan relies on was checked.
-fn describe_unread(recovery: &Recovery) -> Option<String> {
-    if recovery.unread_replicas.is_empty() {
-        return None;
-    }
-
-    let help = if recovery.unread_replicas.iter().any(|replica| replica.is_bundled) {
-        "If a disk may be damaged, create the bundles again with --deep.".to_owned()
-    } else {
-        let limit = ByteSize(DEFAULT_READ_LIMIT_BYTES);
-        format!("If a disk may be damaged, add --deep to read more than {limit}.")
-    };
-    Some(format!("Not checked: {}. {help}", recovery.not_checked().join(", ")))
-}
-
 /// `saved_plan_path` is the quoted path of the plan file.
 pub(crate) fn recovery_page(
     recovery: &Recovery,
@@ -207,7 +190,6 @@ pub(crate) fn recovery_page(
     let Recovery { notes, plan, .. } = recovery;
     let mut page = Page::default();
     page.add_headline(answer.headline());
-    page.optional_line(describe_unread(recovery), None);
     page.compact_paragraph(recovery_fact_rows(recovery, verbose));
 
     if !notes.is_empty() {
@@ -236,31 +218,14 @@ pub(crate) fn recovery_page(
 
 pub(crate) fn apply_preview_page(
     repair: &crate::recover::apply::NodeRepair<'_>,
-    node: i32,
-    is_undo: bool,
+    application: &Application<'_>,
 ) -> Page {
     let plan = repair.plan;
     let mut page = Page::default();
-    if is_undo {
-        page.line(format!("This undoes plan {} on node {node}.", plan.id()), Tone::Heading);
-        page.line(
-            "Do not continue if any other node has been started since the plan was applied. The \
-             old files would no longer match the cluster.",
-            Tone::Warning,
-        );
-    } else {
-        page.line(
-            format!(
-                "This applies plan {} to node {node} of cluster {}.",
-                plan.id(),
-                plan.cluster_id
-            ),
-            Tone::Heading,
-        );
-    }
+    page.add_headline(&application.announce());
     for (dir, disk, backup) in repair.disk_repairs() {
         let mut rows = vec![Row::new("Directory", dir.display().to_string())];
-        if !is_undo {
+        if !application.is_undo {
             rows.extend(change_rows(plan, disk));
             let owner = format!("user {}, group {}", repair.owner.uid, repair.owner.gid);
             rows.push(Row::new("Owner", owner));
@@ -333,24 +298,4 @@ fn change_rows(plan: &RecoveryPlan, disk: &DiskPlan) -> Vec<Row> {
         rows.push(Row::new("New name", format!("{to} (was {from})")));
     }
     rows
-}
-
-pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -> Page {
-    let mut page = Page::default();
-    if is_undo {
-        page.line(format!("Undid plan {} on node {node}.", plan.id()), Tone::Heading);
-    } else {
-        page.line(format!("Applied plan {} to node {node}.", plan.id()), Tone::Heading);
-        let nodes = node_ids(plan);
-        if nodes.len() > 1 {
-            let nodes = join_and(&nodes);
-            page.line(
-                format!("Do not start any node until this plan has been applied to nodes {nodes}."),
-                None,
-            );
-        } else {
-            page.line("It is the only node in the plan, so you can start it now.", None);
-        }
-    }
-    page
 }

@@ -17,7 +17,7 @@ use super::formats::caveats::describe_assumptions;
 use super::pages::info::cluster_summary_rows;
 use super::pages::verify::log_end_rows;
 use super::subject::ProblemMarks;
-use super::{Page, Row, describe_not_checked};
+use super::{Page, Row};
 use crate::answers::check::{ClusterSummary, Standing};
 use crate::answers::stopped_cluster::stopped_cluster_note;
 use crate::base::answer::Headline;
@@ -178,7 +178,13 @@ impl ClusterReport<'_> {
     /// The reasons to doubt the verdict.
     fn verdict_caveats(&self, report: &Report<'_>) -> Vec<String> {
         let read_errors = report.read_errors.iter().map(|error| format!("Not read: {error}"));
-        self.summary.doubts.iter().cloned().chain(read_errors).collect()
+        self.summary
+            .doubts
+            .last_lines(Detail::Overview)
+            .sentences
+            .into_iter()
+            .chain(read_errors)
+            .collect()
     }
 
     /// The CSS class of the verdict. Only a cluster without any doubt is green.
@@ -330,8 +336,8 @@ impl ClusterReport<'_> {
                     }
                 }
                 p.headline { (prose_to_html(&self.summary.headline.text())) }
-                @if let Some(step) = self.assessment.describe_next_step(Detail::Overview) {
-                    p { (prose_to_html(&step)) }
+                @if let Some(step) = &self.summary.next_step {
+                    p { (prose_to_html(step)) }
                 }
                 @for caveat in caveats.iter().take(3) { p { strong { (prose_to_html(caveat)) } } }
             }
@@ -407,8 +413,7 @@ impl ClusterReport<'_> {
     /// What these files cannot show, a sentence each.
     fn describe_unknowns(&self) -> Vec<String> {
         let cluster = &self.assessment.cluster;
-        let mut gaps =
-            Vec::from_iter(describe_not_checked(&self.summary.not_checked, Detail::Overview));
+        let mut gaps = Vec::from_iter(self.summary.doubts.last_lines(Detail::Overview).not_checked);
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))

@@ -2,7 +2,7 @@
 
 use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
-use crate::answers::maintenance::outage_rows::StopSummary;
+use crate::answers::maintenance::outage_rows::{StopDoubts, StopSummary};
 use crate::answers::maintenance::outage_wording::describe_shutdown;
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_with_noun};
@@ -87,6 +87,7 @@ fn node_failure(broker: i32, image: &Image) -> Option<FailedComponents> {
 #[derive(Debug)]
 pub(crate) struct StopPredictions {
     pub(crate) premises: Premises,
+    doubts: StopDoubts,
     sections_by_broker: OnceLock<BTreeMap<i32, StopSection>>,
 }
 
@@ -97,8 +98,8 @@ struct StopSection {
 }
 
 impl StopPredictions {
-    pub(crate) fn new(premises: Premises) -> Self {
-        Self { premises, sections_by_broker: OnceLock::new() }
+    pub(crate) fn new(premises: Premises, doubts: StopDoubts) -> Self {
+        Self { premises, doubts, sections_by_broker: OnceLock::new() }
     }
 
     fn section(&self, broker: i32, derived: &DerivedState<'_>) -> Option<&StopSection> {
@@ -120,7 +121,7 @@ impl StopPredictions {
         for (id, outage) in ids.into_iter().zip(Outage::simulate_each(&cluster, &failures)) {
             let is_down = outage.includes_fenced_broker();
             let title = if is_down { "If its data is lost" } else { "If it stops" };
-            let body = describe_stop(id, &outage, &self.premises, derived);
+            let body = describe_stop(id, &outage, self, derived);
             sections.insert(id, StopSection { title, body });
         }
         sections
@@ -130,11 +131,11 @@ impl StopPredictions {
 fn describe_stop(
     broker: i32,
     outage: &Outage<'_>,
-    premises: &Premises,
+    StopPredictions { premises, doubts, .. }: &StopPredictions,
     derived: &DerivedState<'_>,
 ) -> Page {
     let mut body = Page::default();
-    match StopSummary::new(outage, premises, derived.state().image().is_incomplete()) {
+    match StopSummary::new(outage, premises, doubts, derived.state().image().is_incomplete()) {
         StopSummary::Unknown(reason) => body.note(reason),
         StopSummary::Refused(reason) => body.line(reason, Tone::Error),
         StopSummary::Predicted { effect, details } => {

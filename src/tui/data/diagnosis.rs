@@ -4,10 +4,11 @@
 use super::context::Context;
 use crate::answers::check::open_outages::OpenOutages;
 use crate::answers::check::{ClusterSummary, Standing};
-use crate::answers::dead_node::find_doubt;
+use crate::answers::doubts::dead_node::find_doubt;
 use crate::answers::input::of_server_logs;
 use crate::answers::maintenance::StepBasis;
 use crate::answers::maintenance::outage::judge_stops;
+use crate::answers::maintenance::outage_rows::StopDoubts;
 use crate::base::problem::{Problems, Severity, Subjects};
 use crate::base::text::{Detail, Thousands, capitalize, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
@@ -18,12 +19,11 @@ use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
 use crate::render::subject::{ProblemMarks, StopPredictions};
 use crate::render::{
-    BACKUP_NOTE, Link, Page, Row, Tone, asks_for_backup, consequence_row, describe_not_checked,
-    evidence_rows, fix_rows, loss_on_start_rows, partition_filter_for, step_rows,
+    BACKUP_NOTE, Link, Page, Row, Tone, asks_for_backup, consequence_row, evidence_rows, fix_rows,
+    loss_on_start_rows, partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -42,8 +42,10 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) status: Status,
     /// The verdict's `Do not start node 1.`, if it has that.
     pub(crate) start_warning: Option<String>,
-    /// What to do first, and then the limits of the verdict.
-    pub(crate) next_step: String,
+    /// What to do first.
+    pub(crate) next_step: Option<String>,
+    /// What the verdict has not checked.
+    pub(crate) limits: Option<String>,
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
     /// The same problems as `list problems` has them, which may leave some out.
@@ -95,12 +97,14 @@ impl DiagnosisSummary {
             ClusterSummary::beside_state(&assessment, &ctx.state, !ctx.log_position.is_end);
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let mut next_step = assessment.describe_first_steps();
+        let mut next_step = summary.next_step.clone();
         if is_cluster_stopped {
             next_step.get_or_insert_with(|| BEFORE_SHUTDOWN_HINT.to_owned());
         }
-        let limits = describe_not_checked(&summary.limits, Detail::Overview);
-        let premises = Premises::new(&assessment, &ctx.input.server_properties);
+        let files = &ctx.input.server_properties;
+        let premises = Premises::new(&assessment, files);
+        let is_past = !ctx.log_position.is_end;
+        let doubts = StopDoubts::new(&assessment, files, ctx.input.has_unread_file(), is_past);
         let operations = assessment.diagnosis.operations_in_progress();
         let causes = assessment.diagnosis.causes.iter().enumerate();
 
@@ -119,11 +123,12 @@ impl DiagnosisSummary {
             verdict: summary.headline.text(),
             status: status_of(summary.standing),
             start_warning: assessment.verdict_warning(),
-            next_step: next_step.into_iter().chain(limits).join(" "),
+            next_step,
+            limits: ClusterSummary::describe_limits(&assessment.diagnosis),
             problems: causes.map(|cause| summarize_cause(&assessment, &summary, cause)).collect(),
             operations: operations.iter().map(|operation| operation.describe()).collect(),
             is_cluster_stopped,
-            stop_predictions: Some(StopPredictions::new(premises)),
+            stop_predictions: Some(StopPredictions::new(premises, doubts)),
             open_outages: None,
             marks: ProblemMarks::new(&assessment),
         })
@@ -335,7 +340,7 @@ fn summarize_cause(
     details.rows(others);
     // The banner leaves these out beside an error. They end its page, as in `audit`.
     if problem.severity == Severity::Error
-        && let Some(text) = describe_not_checked(&summary.not_checked, Detail::Overview)
+        && let Some(text) = summary.doubts.last_lines(Detail::Overview).not_checked
     {
         details.blank_line();
         details.line(text, Tone::Dim);

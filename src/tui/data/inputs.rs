@@ -231,6 +231,10 @@ impl Inputs {
         InputDoubts::new(found, &unread, log, HistoryBounds::of_state(at), &|_| true)
     }
 
+    pub(super) fn has_unread_file(&self) -> bool {
+        self.catalog.as_ref().is_some_and(|catalog| !of_unread_files(catalog, true).is_empty())
+    }
+
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only
     /// the log knows.
     pub(crate) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {

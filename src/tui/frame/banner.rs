@@ -132,7 +132,10 @@ impl Banner {
 
         // Advice for an earlier moment must not be followed today.
         if ctx.log_position.is_end {
-            self.add(Status::Plain, &diagnosis.next_step, theme::TEXT);
+            let text = diagnosis.next_step.iter().chain(&diagnosis.limits).join(" ");
+            self.add(Status::Plain, &text, theme::TEXT);
+        } else if let Some(limits) = &diagnosis.limits {
+            self.add(Status::Plain, limits, theme::TEXT);
         }
     }
 

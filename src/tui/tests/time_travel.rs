@@ -446,7 +446,7 @@ fn a_moment_before_the_oldest_snapshot_shows_outages_and_unknown_values() {
     let mut model = open_overview("sample-snapshots/aged/kept", (120, 36));
     keys(&mut model, ":03:33:30<Enter>");
     let diagnosis = browser(&model).ctx.diagnosis.clone().unwrap();
-    assert!(diagnosis.problems.is_empty() && diagnosis.next_step.is_empty());
+    assert!(diagnosis.problems.is_empty() && diagnosis.next_step.is_none());
     assert!(text(&model).contains("Broker 6 down"), "{}", text(&model));
 
     keys(&mut model, "55");

@@ -99,6 +99,66 @@ fn headline_of_json_has_the_doubt_that_the_text_begins_with() {
     assert!(!text(&cluster["headline"]).contains("Cannot tell"), "{cluster}");
 }
 
+#[test]
+fn pass_has_its_limits_in_the_first_lines_and_a_failure_at_the_end() {
+    let healthy = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let with_warning = samples().join("after.checkpoint");
+    for args in [
+        &["audit", arg(&healthy)][..],
+        &["verify", arg(&healthy)],
+        &["audit", arg(&with_warning), "--fail-on", "error"],
+        &["audit", arg(&with_warning)],
+    ] {
+        let ran = kraftlens(args);
+        assert_eq!(ran.status, i32::from(args.len() == 2 && args[1] == arg(&with_warning)));
+        check_place_of_limits(&ran.out, ran.status == 0).unwrap();
+        assert!(check_place_of_limits(&ran.out, ran.status != 0).is_err(), "{}", ran.out);
+    }
+}
+
+#[test]
+fn reason_for_an_unknown_is_on_the_page_or_else_on_stderr() {
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let args = ["verify", arg(&path), "--require-safe-start"];
+    let doubt = "annot tell whether a start is safe";
+    let page = kraftlens(args);
+    assert_eq!((page.status, page.out.matches(doubt).count(), &*page.err), (2, 1, ""));
+
+    for flag in ["--quiet", "--format=csv"] {
+        let ran = kraftlens(args.into_iter().chain([flag]));
+        assert!(ran.status == 2 && ran.err.contains(doubt), "{flag}: {}", ran.err);
+    }
+}
+
+#[test]
+fn first_line_is_no_pass_if_strict_fails() {
+    let path = case("segments/half-written-last-batch/a");
+    let path = arg(&path);
+    for args in [
+        &["audit", path, "--fail-on", "error"][..],
+        &["info", path],
+        &["access", path],
+        &["diff", path, path, "--fail-on", "high", "-o", "markdown"],
+    ] {
+        let strict = kraftlens(args.iter().copied().chain(["--strict"]));
+        assert_eq!(strict.status, 2, "{args:?}");
+        let lenient = kraftlens(args);
+        // Whatever else keeps it from passing is in its first line already.
+        let first_line = strict.out.lines().next().unwrap();
+        assert_eq!(first_line.contains("Fails --strict"), lenient.status == 0, "{}", strict.out);
+        assert!(!lenient.out.contains("--strict"), "{}", lenient.out);
+    }
+}
+
+#[test]
+fn browser_has_the_limits_of_a_past_moment() {
+    let path = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let mut browser = HeadlessApp::open_inline(&path).unwrap();
+    browser.resize(300, 50).wait_for_screen();
+    let screen = browser.press("L").wait_for_screen();
+    assert!(screen.contains("Not checked: ") && screen.contains("earlier time"), "{screen}");
+}
+
 fn check_formats(path: &Path) -> Verdict {
     Formats::read(path).check()
 }
@@ -112,6 +172,8 @@ struct Formats {
     info: String,
     audit: String,
     verify: String,
+    /// Whether `audit` and `verify` exit with 0.
+    passes: [bool; 2],
     report: String,
     /// The browser's overview, and the details of its first problem. Empty if it does not open.
     screens: Vec<String>,
@@ -124,13 +186,16 @@ impl Formats {
             screens.push(browser.resize(900, 150).wait_for_screen());
             screens.push(browser.press("<Enter>").wait_for_screen());
         }
+        let audit = kraftlens(["audit", arg(path), "-v"]);
+        let verify = kraftlens(["verify", arg(path)]);
         Self {
+            passes: [audit.status == 0, verify.status == 0],
             info_json: read_clusters("info", path),
             audit_json: read_clusters("audit", path),
             verify_json: read_clusters("verify", path),
             info: kraftlens(["info", arg(path), "-v"]).out,
-            audit: kraftlens(["audit", arg(path), "-v"]).out,
-            verify: kraftlens(["verify", arg(path)]).out,
+            audit: audit.out,
+            verify: verify.out,
             report: html_to_text(&kraftlens(["report", arg(path), "--out", "-"]).out),
             screens,
         }
@@ -156,6 +221,8 @@ impl Formats {
         require!(squeeze(&self.info).starts_with(&headline), "`info` begins with something else");
         check_opening(&self.audit, &self.audit_json[0])?;
         check_opening(&self.verify, verified)?;
+        check_place_of_limits(&self.audit, self.passes[0])?;
+        check_place_of_limits(&self.verify, self.passes[1])?;
         if cluster["severity"] != "error" {
             require_doubts("`info`", &self.info, doubts(cluster))?;
         }
@@ -207,6 +274,19 @@ fn check_opening(page: &str, cluster: &Value) -> Verdict {
     }
     let is_all_clear = |text: &str| text.starts_with("No problems found");
     require!(!is_all_clear(headline) || !opening.starts_with("Found"), "{headline}\n{opening}");
+    Ok(())
+}
+
+/// A page has one list. That is in the first paragraph of a pass, and otherwise below all problems.
+fn check_place_of_limits(page: &str, is_pass: bool) -> Verdict {
+    let Some((above, below)) = page.split_once("Not checked: ") else { return Ok(()) };
+    require!(!below.contains("Not checked: "), "there are two lists:\n{page}");
+    if is_pass {
+        require!(!above.contains("\n\n"), "a pass has its limits too late:\n{page}");
+    } else {
+        let is_last = !Regex::new(r"(?m)^(error|warning|note)\[").unwrap().is_match(below);
+        require!(is_last && above.contains("\n\n"), "the limits do not end the page:\n{page}");
+    }
     Ok(())
 }
 

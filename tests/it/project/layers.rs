@@ -107,8 +107,9 @@ fn arguments_and_context_do_not_import_the_commands() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
-/// What builds a doubt or a headline, or decides a conclusion. Passing one on is fine.
-const JUDGMENTS: [&str; 7] = [
+/// What builds or places a doubt, picks a headline or a step, or decides a conclusion. Passing one
+/// on is fine.
+const JUDGMENTS: [&str; 11] = [
     r"\b(Caveat|NotChecked)(::\w+| \{)",
     r"\bCaveatCode::\w+,",
     r"\.(add_doubt|with_doubts|with_headline)\(|\.add_caveat\([^&]",
@@ -116,6 +117,10 @@ const JUDGMENTS: [&str; 7] = [
     r"\bAnswer::(new|of_check)\b|\bConclusion::(Passed|Failed)\)",
     r"\bfn \w*headline\w*\([^)]*\) -> \(?(String|&)",
     r"\bheadline_lines\(|\b(assessment|diagnosis)\.headline\(",
+    r#""Not checked: |"(The cluster state is|This answer may be) incomplete"#,
+    r"\b(describe_first_steps|describe_next_step|count_by_severity)\(",
+    r"\b(UpgradeStep|VariantVerdict|RangeSource)\b",
+    r"\bDoubts(::| \{)|\.status\(\) == AnswerStatus::",
 ];
 
 #[test]
@@ -130,6 +135,10 @@ fn only_answers_add_doubts_and_pick_headlines() {
         "Ok(Answer::of_check(has_failed))",
         "fn blocked_headline(&self) -> String {",
         "page.line(assessment.headline(), None);",
+        "page.line(format!(\"Not checked: {list}.\"), Tone::Dim);",
+        "let next_step = assessment.describe_first_steps();",
+        "fn step_rows(steps: &[UpgradeStep]) -> Vec<Row> {",
+        "if step.answer.status() == AnswerStatus::Clear {",
     ] {
         assert!(judges.is_match(line), "{line}");
     }

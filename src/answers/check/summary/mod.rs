@@ -5,11 +5,13 @@
 pub(super) mod advice;
 
 use super::cluster_names::cluster_label;
+use crate::answers::doubts::Doubts;
+use crate::answers::input::of_unknown_records;
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::problem::{Code, Severity};
-use crate::base::text::{Thousands, counted, to_sentence};
-use crate::diagnosis::{Diagnosis, NotChecked, Scope, Situation, Unchecked, without_older_records};
-use crate::evidence::{IncompleteState, describe_lost_records};
+use crate::base::text::{Detail, Thousands, counted};
+use crate::diagnosis::{Diagnosis, Scope, Situation, Unchecked, without_older_records};
+use crate::evidence::describe_lost_records;
 use crate::image::State;
 use crate::plan::Assessment;
 use std::cmp::Reverse;
@@ -31,32 +33,38 @@ pub(crate) enum Standing {
 pub(crate) struct ClusterSummary {
     pub headline: Headline,
     pub standing: Standing,
-    /// Why the state that is shown may be wrong, a sentence each. The headline has the worst.
-    pub doubts: Vec<String>,
-    pub not_checked: Vec<NotChecked>,
-    /// Those of them that belong on the screen with the headline.
-    pub limits: Vec<NotChecked>,
+    /// What to do first. For a screen, that is the very first step, even one with a condition.
+    pub next_step: Option<String>,
+    /// Why the state that is shown may be wrong, and all that was not checked.
+    pub doubts: Doubts,
 }
 
 impl ClusterSummary {
     pub(crate) fn new(assessment: &Assessment) -> Self {
-        Self::of_state(assessment, assessment.cluster.best_node().state())
+        let next_step = assessment.describe_next_step(Detail::Overview);
+        Self { next_step, ..Self::of_state(assessment, assessment.cluster.best_node().state()) }
+    }
+
+    /// What a screen says below the headline about all that was not checked.
+    pub(crate) fn describe_limits(diagnosis: &Diagnosis) -> Option<String> {
+        let mut limits = limits_of_headline(diagnosis);
+        limits.not_checked = without_older_records(&limits.not_checked);
+        limits.last_lines(Detail::Overview).not_checked
     }
 
     fn of_state(assessment: &Assessment, state: &State) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
-        let mut doubts = Vec::new();
+        let not_checked = without_older_records(&diagnosis.not_checked);
+        let mut doubts = Doubts { not_checked, ..Doubts::default() };
         if let Some(reason) = describe_lost_records(state) {
-            doubts.push(format!("The tables below may be incomplete: {reason}."));
+            doubts.open.push(format!("the tables below may be incomplete: {reason}"));
         }
-        if let Some(note) = state.image().log().damage_handling_note() {
-            doubts.push(to_sentence(&note));
-        }
+        doubts.open.extend(state.image().log().damage_handling_note());
 
         let mut headline = describe_unknown_records(state);
         let is_in_doubt = cluster.has_unreadable_input
             || cluster.has_unread_archive
-            || !doubts.is_empty()
+            || !doubts.open.is_empty()
             || diagnosis.no_problem_caveat().is_some()
             || diagnosis.describe_short_log(cluster).is_some();
         let is_idle = matches!(diagnosis.situation, Situation::Stopped { .. })
@@ -70,16 +78,17 @@ impl ClusterSummary {
             None => Standing::Healthy,
         };
         headline.append(describe_findings(assessment));
-
-        let not_checked = without_older_records(&diagnosis.not_checked);
-        let limits = without_older_records(&limits_of_headline(diagnosis));
-        Self { headline, standing, doubts, not_checked, limits }
+        Self { headline, standing, next_step: None, doubts }
     }
 
     /// For a screen that shows `state` beside the answer, and must not contradict it.
     pub(crate) fn beside_state(assessment: &Assessment, state: &State, is_past: bool) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
         let mut summary = Self::of_state(assessment, state);
+        // Advice for an earlier moment must not be followed today.
+        if !is_past {
+            summary.next_step = assessment.describe_first_steps();
+        }
         if summary.standing == Standing::Error {
             if let Some(outage) = describe_outranked_outage(assessment, state) {
                 summary.headline.insert_below_first(outage, Emphasis::Plain);
@@ -105,12 +114,12 @@ impl ClusterSummary {
 
 /// What a short answer lists as not checked. An error stands whatever else was not checked, but an
 /// all-clear does not. A server log may show what led to the error.
-pub(crate) fn limits_of_headline(diagnosis: &Diagnosis) -> Vec<NotChecked> {
+pub(crate) fn limits_of_headline(diagnosis: &Diagnosis) -> Doubts {
     let mut entries = diagnosis.not_checked.clone();
     if diagnosis.worst_severity() == Some(Severity::Error) {
         entries.retain(|entry| entry.kind == Unchecked::ServerLogs);
     }
-    entries
+    Doubts { not_checked: entries, ..Doubts::default() }
 }
 
 /// The worst problem, or the situation.
@@ -129,9 +138,7 @@ fn to_headline(lines: Vec<String>, worst: Option<Severity>) -> Headline {
 /// It has no lines unless the state lacks the records of a newer Kafka.
 fn describe_unknown_records(state: &State) -> Headline {
     let mut headline = Headline::default();
-    if let Some(incomplete) = IncompleteState::from_state(state)
-        && let Some((first, rest)) = incomplete.summary.split_first()
-    {
+    if let Some((first, rest)) = of_unknown_records(state).split_first() {
         headline.push(first, Emphasis::Error);
         headline.push(rest.join(" "), Emphasis::Plain);
     }

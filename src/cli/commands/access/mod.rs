@@ -126,12 +126,12 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
         review.add_dead_node(caveat);
     }
     review.add_contradictions(doubts.contradictions);
-    let answer = review.answer(&state);
+    let answer = review.answer(&state).with_strictness(ctx.flags.strict);
 
     ctx.warnings.warn_if_damaged(&state);
     ctx.warn_of_contradictions(&review.contradictions);
     if args.format != AccessFormat::Text {
-        ctx.print_queued_messages(console);
+        ctx.print_queued_warnings(console);
         // A saved answer is read without these notes.
         review.caveats.extend(ctx.input_caveats(paths, input));
     }
@@ -139,7 +139,7 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
     let header = json::DocumentHeader::new(&review, &history, &state, &damage);
     match args.format {
         AccessFormat::Text => {
-            console.show(&access_page(&review, &answer, state.image()))?;
+            ctx.show_answer(&access_page(&review, &answer, state.image()), console)?;
             ctx.omit_requested_time();
         }
         AccessFormat::Markdown => {

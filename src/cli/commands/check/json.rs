@@ -312,15 +312,10 @@ impl<'a> ClusterEntry<'a> {
             id: cluster.id(),
             envelope: Envelope::new(cluster.best_node().state(), caveats),
             headline: answer.headline.text(),
-            severity: causes
-                .clone()
-                .filter(|cause| cause.needs_action())
-                .map(|cause| cause.problem.severity)
-                .max(),
+            severity: answer.severity,
             situation: &diagnosis.situation,
             operations: diagnosis.operations.iter().map(Operation::to_entry).collect(),
-            hidden: diagnosis.actionable_causes().count()
-                - causes.clone().filter(|cause| cause.needs_action()).count(),
+            hidden: answer.hidden_count,
             accepted: answer.accepted_count,
             problems: causes.map(|cause| ProblemEntry::new(cause, cluster)).collect(),
             disproved: &diagnosis.disproved,

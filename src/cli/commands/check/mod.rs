@@ -67,6 +67,8 @@ struct CheckRequest<'a> {
     /// Whether the question is that of `--require-safe-start`.
     requires_safe_start: bool,
     is_strict: bool,
+    /// The command line that audits the same paths.
+    audit_command: String,
 }
 
 /// The answer for all clusters in the paths.
@@ -107,6 +109,8 @@ impl<'a> CheckRequest<'a> {
         let filter = CauseFilter { is_only_for_start, ..CauseFilter::default() };
         let needs = if command == CheckCommand::Verify { Needs::Everything } else { Needs::Health };
         let input = ctx.request(needs);
+        let mut paths = ctx.file_groups.without_repeats(&check_args.paths);
+        paths.sort_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
         Self {
             command,
             check_args,
@@ -117,6 +121,7 @@ impl<'a> CheckRequest<'a> {
             server_logs: Vec::new(),
             requires_safe_start: false,
             is_strict: ctx.flags.strict,
+            audit_command: ctx.suggested_command(&["audit"], &paths, &[]),
         }
     }
 
@@ -245,6 +250,7 @@ impl CheckReport<'_> {
             has_unread_file: !self.read_errors.is_empty(),
             is_recovery_plan: self.recovery_plan.is_some(),
             doubt_about_moment: self.doubt,
+            audit_command: &self.request.audit_command,
         }
     }
 
@@ -281,19 +287,24 @@ impl CheckReport<'_> {
             writeln!(console.err, "error: {more} more paths could not be read")?;
         }
         let answer = self.judged.answer.clone();
-        for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
-            ctx.warnings.warn_if_incomplete(node.state());
+        let format = self.request.check_args.format;
+        let has_page = format == CheckFormat::Text
+            && (!self.clusters.is_empty() || self.config_files.is_some());
+        if !has_page {
+            for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
+                ctx.warnings.warn_if_incomplete(node.state());
+            }
         }
         // Rows have no place for it.
         if let Some(answer) = &self.server_log
-            && matches!(self.request.check_args.format, CheckFormat::Jsonl | CheckFormat::Csv)
+            && matches!(format, CheckFormat::Jsonl | CheckFormat::Csv)
         {
             console.note(&answer.headline)?;
         }
-        match self.request.check_args.format {
-            CheckFormat::Text if self.clusters.is_empty() && self.config_files.is_none() => {}
+        match format {
+            CheckFormat::Text if !has_page => {}
             CheckFormat::Text => {
-                console.show(&text::page(self, ctx))?;
+                ctx.show_answer(&text::page(self, ctx), console)?;
                 if self.request.command != CheckCommand::Verify {
                     ctx.omit_requested_time();
                 }
@@ -304,23 +315,13 @@ impl CheckReport<'_> {
             CheckFormat::Junit => junit::write(self, console.out)?,
         }
 
-        // The page begins with the doubts.
-        let shows_page = self.request.check_args.format == CheckFormat::Text && !ctx.flags.quiet;
-        for caveat in answer.caveats().iter().filter(|caveat| !(shows_page && caveat.is_doubt)) {
-            ctx.queue_note(caveat.summary.clone());
-        }
-        if let Some(BlindSpot { message, hint }) = &self.judged.blind_spot
-            && (ctx.flags.quiet || !self.page_begins_with_unknown_health())
-        {
+        ctx.note_caveats(answer.caveats());
+        if !has_page || ctx.flags.quiet {
             console.out.flush()?;
-            let message = Escaped(message).to_string();
-            Failure::Other { message, hint: hint.map(str::to_owned) }.print(console.err);
-        }
-        if let Some(reason) = &self.judged.doubt_about_start {
-            console.out.flush()?;
-            let message =
-                format!("cannot tell whether a start is safe, because {}", Escaped(reason));
-            Failure::Other { message, hint: None }.print(console.err);
+            for BlindSpot { message, hint } in self.judged.explain_status() {
+                let message = Escaped(&message).to_string();
+                Failure::Other { message, hint: hint.map(str::to_owned) }.print(console.err);
+            }
         }
         Ok(answer)
     }
@@ -335,12 +336,6 @@ impl CheckReport<'_> {
             all.push(caveats);
         }
         all
-    }
-
-    fn page_begins_with_unknown_health(&self) -> bool {
-        self.request.check_args.format == CheckFormat::Text
-            && self.request.command != CheckCommand::Verify
-            && self.clusters.iter().any(|it| it.diagnosis.broken_by.is_some())
     }
 }
 

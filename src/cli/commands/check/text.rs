@@ -2,11 +2,12 @@
 
 use super::{CheckCommand, CheckReport};
 use crate::answers::check::{ClusterAnswer, cluster_label};
+use crate::answers::doubts::Doubts;
 use crate::base::problem::{ConsequenceKind, Problem, Severity};
 use crate::base::text::{Detail, Thousands, counted};
 use crate::cli::context::Context;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::diagnosis::{Cause, Diagnosis, count_by_severity};
+use crate::diagnosis::{Cause, Diagnosis};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::render::pages::info::SummaryFrame;
 use crate::render::pages::verify::verified_rows;
@@ -30,7 +31,7 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
         }
     }
     if is_summary {
-        add_info_page(report, ctx, &mut page);
+        add_info_page(report, &mut page);
         return page;
     }
 
@@ -43,7 +44,8 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
     }
     page.add_headline(&report.judged.about_paths);
     if let Some(audit) = &report.config_files {
-        add_config_files(audit, report.request.check_args.verbose, &mut page);
+        let doubts = &report.judged.doubts_about_files;
+        add_config_files(audit, doubts, report.request.check_args.verbose, &mut page);
     }
     super::receipt::add_divider(&report.findings(), &mut page);
     for (assessment, answer) in report.answers_by_cluster() {
@@ -67,7 +69,8 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
 
 /// Puts the warnings about the input on a page that has to fit, unless a headline has them.
 fn add_pending_warnings(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
-    let headlines = Vec::from_iter(report.judged.clusters.iter().map(|it| it.headline.text()));
+    let mut headlines = vec![report.judged.answer.headline().text()];
+    headlines.extend(report.judged.clusters.iter().map(|it| it.headline.text()));
     let mut warnings = ctx.warnings.take_new();
     warnings.retain(|warning| !headlines.iter().any(|it| it.contains(warning.as_str())));
     if let Some((first, rest)) = warnings.split_first() {
@@ -76,23 +79,14 @@ fn add_pending_warnings(report: &CheckReport<'_>, ctx: &Context, page: &mut Page
     }
 }
 
-fn add_config_files(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page) {
+fn add_config_files(audit: &ConfigFilesAudit, doubts: &Doubts, is_verbose: bool, page: &mut Page) {
+    let detail = Detail::from_verbose(is_verbose);
+    page.add_doubts(doubts.first_lines(detail));
     for problem in &audit.problems {
         page.blank_line();
         page.add_lone_problem(problem, is_verbose);
     }
-    let detail = Detail::from_verbose(is_verbose);
-    if let Some(text) = render::describe_not_checked(&audit.not_checked, detail) {
-        page.blank_line();
-        page.line(text, Tone::Dim);
-    }
-}
-
-/// A command about the same paths, ready to paste.
-fn command_for_paths(report: &CheckReport<'_>, name: &[&str], ctx: &Context) -> String {
-    let mut paths = ctx.file_groups.without_repeats(&report.request.check_args.paths);
-    paths.sort_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
-    ctx.suggested_command(name, &paths, &[])
+    page.add_closing_doubts(doubts.last_lines(detail));
 }
 
 /// Only the paths, since standard error has the reasons and the advice.
@@ -108,7 +102,7 @@ fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
     rows
 }
 
-fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
+fn add_info_page(report: &CheckReport<'_>, page: &mut Page) {
     let check_args = report.request.check_args;
     let has_details = report.clusters.iter().any(|Assessment { diagnosis, .. }| {
         diagnosis.worst_severity().is_some() || diagnosis.describe_precaution().is_some()
@@ -117,8 +111,7 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
     let can_read_again = check_args.paths.iter().all(|path| path != Path::new("-"));
     let mut footer = None;
     if has_details && can_read_again && !check_args.verbose {
-        let audit = command_for_paths(report, &["audit"], ctx);
-        footer = Some(format!("For details, run `{audit}`."));
+        footer = Some(format!("For details, run `{}`.", report.request.audit_command));
     }
     let frame =
         SummaryFrame { notes: unreadable_rows(report), footer, is_short: !check_args.verbose };
@@ -139,13 +132,9 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
                 of_cluster.add_verbose_cause(assessment, index);
             }
             page.append(of_cluster);
-            page.paragraph(assumption_rows(answer));
+            page.add_closing_doubts(answer.doubts.last_lines(Detail::Full));
         }
     }
-}
-
-fn assumption_rows(answer: &ClusterAnswer) -> Vec<Row> {
-    answer.assumptions.iter().map(|clause| Row::note(clause)).collect()
 }
 
 /// The page of `audit` or `verify` for one cluster.
@@ -161,19 +150,7 @@ fn add_check_page(
     let causes = &assessment.diagnosis.causes;
     let problems = &answer.problems;
     page.add_headline(&answer.opening);
-
-    let hidden = Vec::from_iter(answer.hidden.iter().map(|index| &causes[*index]));
-    if let Some(worst) = hidden.first() {
-        let count = count_by_severity(&hidden);
-        let has = if problems.is_empty() { "has" } else { "also has" };
-        let which = if hidden.len() == 1 { "" } else { "the worst: " };
-        let text = format!(
-            "The cluster {has} {count} ({which}{}). Run `{}`.",
-            worst.title(&assessment.cluster),
-            command_for_paths(report, &["audit"], ctx),
-        );
-        page.line(text, Tone::from_severity(worst.problem.severity));
-    }
+    page.add_doubts(answer.doubts.first_lines(Detail::from_verbose(verbose)));
 
     let shown = if verbose {
         [problems.as_slice(), &answer.notes].concat()
@@ -196,8 +173,6 @@ fn add_check_page(
 
     let disproved = assessment.diagnosis.disproved.iter();
     page.paragraph(disproved.map(|it| Row::note(&it.describe(&assessment.cluster))).collect());
-    page.paragraph(assumption_rows(answer));
-
     page.paragraph(assessment.shared_loss_rows(&shown, verbose));
 
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
@@ -234,7 +209,7 @@ fn add_footer(
     answer: &ClusterAnswer,
     page: &mut Page,
 ) {
-    let ClusterAnswer { problems, notes, not_checked, copy_to_keep, .. } = answer;
+    let ClusterAnswer { problems, notes, doubts, copy_to_keep, .. } = answer;
     let causes = &assessment.diagnosis.causes;
 
     let mut more = Vec::new();
@@ -246,7 +221,8 @@ fn add_footer(
     }
 
     let detail = Detail::from_verbose(report.request.check_args.verbose);
-    let mut left_out = Vec::from_iter(render::describe_not_checked(not_checked, detail));
+    let mut doubts = doubts.last_lines(detail);
+    let mut left_out = Vec::from_iter(doubts.not_checked.take());
     if !more.is_empty() && !report.request.check_args.verbose {
         left_out.push(format!("Use -v to see {}.", more.join(" and ")));
     }
@@ -270,10 +246,12 @@ fn add_footer(
         left_out.push("To exit with 1 for a note, add --fail-on info.".to_owned());
     }
 
-    if copy_to_keep.is_some() || !left_out.is_empty() || !problems.is_empty() {
+    if copy_to_keep.is_some() || !doubts.is_empty() || !left_out.is_empty() || !problems.is_empty()
+    {
         page.blank_line();
     }
     page.optional_line(copy_to_keep.clone(), None);
+    page.add_doubts(doubts);
     if !left_out.is_empty() {
         page.line(left_out.join(" "), Tone::Dim);
     }

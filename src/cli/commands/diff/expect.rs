@@ -114,7 +114,7 @@ impl Output<'_> {
         let reveal = ctx.flags.reveal;
         let format = match args.format {
             DiffFormat::Text | DiffFormat::Commands => {
-                return console.show(&self.page(args.verbose > 0));
+                return console.show(&self.page(run));
             }
             DiffFormat::Markdown => return self.write_markdown(run, console.out),
             DiffFormat::Json => RowFormat::Json,
@@ -134,9 +134,10 @@ impl Output<'_> {
         rows.end(&Tail { matches, planned, as_planned, already_in_place, unselected }, console.out)
     }
 
-    fn page(&self, lists_all: bool) -> Page {
+    fn page(&self, run: &Run<'_>) -> Page {
+        let lists_all = run.args.verbose > 0;
         let mut page = Page::default();
-        page.add_headline(self.answer.verdict.headline());
+        run.add_first_lines(&self.answer.verdict, &mut page);
 
         let mut rows = Vec::new();
         for (kind, group) in &self.report.deviations.iter().chunk_by(|it| it.kind) {
@@ -161,7 +162,7 @@ impl Output<'_> {
 
     fn write_markdown(&self, run: &Run<'_>, out: &mut dyn Write) -> io::Result<()> {
         let mut page = Page::default();
-        page.add_headline(self.answer.verdict.headline());
+        run.add_first_lines(&self.answer.verdict, &mut page);
         page.append(super::markdown::introduction(run, self.caveats));
         write_page(&page, out)?;
 

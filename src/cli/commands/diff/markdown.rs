@@ -14,7 +14,7 @@ pub(super) fn write(run: &Run<'_>, out: &mut dyn Write) -> io::Result<DiffAnswer
     caveats.retain(|caveat| !answer.is_in_headline(caveat));
 
     let mut page = Page::default();
-    page.add_headline(answer.verdict.headline());
+    run.add_first_lines(&answer.verdict, &mut page);
     page.append(introduction(run, run.inputs.caveats(&caveats)));
     write_page(&page, out)?;
 

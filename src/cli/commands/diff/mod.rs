@@ -11,6 +11,7 @@ mod script;
 mod text;
 
 use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate, Shown};
+use crate::base::answer::Answer;
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Defects, Severity};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
@@ -25,6 +26,7 @@ use crate::diff::{
     SummaryRow, Totals,
 };
 use crate::query::table::Query;
+use crate::render::Page;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::source::Storage;
@@ -188,7 +190,7 @@ pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> 
         is_cross_cluster: inputs.compares_by_name,
         ..selection
     };
-    ctx.print_queued_messages(console);
+    ctx.print_queued_warnings(console);
     ctx.warn_of_contradictions(&inputs.doubts.contradictions);
     checks::check_gate(args, &inputs)?;
     if !ctx.flags.quiet {
@@ -310,6 +312,10 @@ impl Run<'_> {
         if !answer.has_rows() && !console.is_terminal && self.inputs.preview.is_none() {
             return Ok((answer, Shown::Rows));
         }
+        // Nobody reads on after a pass, so the notes on what was not read cannot wait.
+        if answer.is_pass() {
+            self.ctx.print_queued_messages(console);
+        }
         text::print(self, &answer, summary.as_deref(), console)?;
         Ok((answer, Shown::Page))
     }
@@ -322,6 +328,13 @@ impl Run<'_> {
             return (answer, Some(rows));
         }
         (self.question.answer(), None)
+    }
+
+    /// The headline of `verdict`, once `--strict` has been applied to the inputs.
+    fn add_first_lines(&self, verdict: &Answer, page: &mut Page) {
+        let flags = &self.ctx.flags;
+        let verdict = verdict.clone().with_defects(&defects_of_both(self.inputs, flags));
+        page.add_headline(verdict.with_strictness(flags.strict).headline());
     }
 
     /// Shows the folded rows, or else a row for each change.

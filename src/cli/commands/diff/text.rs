@@ -27,7 +27,7 @@ pub(super) fn print(
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     let mut head = Page::default();
-    head.add_headline(answer.verdict.headline());
+    run.add_first_lines(&answer.verdict, &mut head);
     if summary.is_none() && answer.has_rows() {
         head.line(format!("--- {}", run.inputs.before), Tone::Heading);
         head.line(format!("+++ {}", run.inputs.after), Tone::Heading);

@@ -196,9 +196,10 @@ pub(crate) fn run(args: &HistoryArgs, ctx: &Context, console: &mut Console<'_>) 
     let period =
         ctx.needed_period(&args.path, bounds, input, |log| needed_copies(args, &options, log));
     let input = &InputRequest { period, ..input.clone() };
-    ctx.print_queued_messages(console);
+    ctx.print_queued_warnings(console);
 
     if args.follow {
+        ctx.print_queued_messages(console);
         cluster::follow(args, query, options, input, ctx, console)
     } else if args.changes {
         changes::run(args, query, &options, input, ctx, console)

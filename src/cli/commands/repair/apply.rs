@@ -1,5 +1,6 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
+use crate::answers::share::Application;
 use crate::base::answer::Answer;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
@@ -8,7 +9,8 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::{pause, start_spinner};
 use crate::recover::apply::NodeRepair;
 use crate::recover::{Messages, RecoveryPlan};
-use crate::render::pages::recovery::{apply_preview_page, apply_result_page};
+use crate::render::Page;
+use crate::render::pages::recovery::{apply_preview_page, node_ids};
 use crate::source::{STDIN, Storage};
 use clap::Args;
 use std::io::{IsTerminal as _, Read as _};
@@ -69,8 +71,15 @@ pub(crate) fn run(args: &ApplyArgs, ctx: &Context, console: &mut Console<'_>) ->
     let steps = if args.undo { repair.undo_steps()? } else { repair.remaining_steps()? };
     drop(progress);
 
+    let application = Application {
+        plan_id: plan.id(),
+        cluster_id: &plan.cluster_id,
+        node: args.node,
+        nodes: node_ids(&plan),
+        is_undo: args.undo,
+    };
     if !steps.is_empty() {
-        console.show(&apply_preview_page(&repair, args.node, args.undo))?;
+        console.show(&apply_preview_page(&repair, &application))?;
         console.out.flush()?;
         if !args.yes {
             if !ask_for_consent(&ctx.flags, console)? {
@@ -94,8 +103,11 @@ pub(crate) fn run(args: &ApplyArgs, ctx: &Context, console: &mut Console<'_>) ->
         let _progress = start_spinner("verifying");
         repair.check_startup()?;
     }
-    console.show(&apply_result_page(&plan, args.node, args.undo))?;
-    Ok(Answer::shown())
+    let answer = application.answer();
+    let mut page = Page::default();
+    page.add_headline(answer.headline());
+    console.show(&page)?;
+    Ok(answer)
 }
 
 /// Standard input is the only way into a container that has no shell and no room for a file.

@@ -2,7 +2,7 @@
 
 use crate::answers::share::RecoveryFindings;
 use crate::base::ids::Uuid;
-use crate::base::text::shell_quote_path;
+use crate::base::text::{ByteSize, shell_quote_path};
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
@@ -12,8 +12,8 @@ use crate::diagnosis::describe_running_nodes;
 use crate::evidence::{Evidence, collect};
 use crate::export::{OutputFile, OutputOptions};
 use crate::recover::{
-    Messages, Note, RecoverOptions, Recovery, RepairedCluster, SimplerRepair, SourceCopy,
-    UnreadReplica, recover,
+    DEFAULT_READ_LIMIT_BYTES, Messages, Note, RecoverOptions, Recovery, RepairedCluster,
+    SimplerRepair, SourceCopy, UnreadReplica, recover,
 };
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
@@ -220,12 +220,14 @@ impl RecoverArgs {
         // Without it, `audit` may not find the damage that its steps are for.
         let needs_deep = alternative == Some(SimplerRepair::ByHand) && recovery.read_bytes > 0;
         let flags: &[&str] = if needs_deep { &["--deep"] } else { &[] };
+        let is_bundled = recovery.unread_replicas.iter().any(|replica| replica.is_bundled);
         let findings = RecoveryFindings {
             topic_count: recovery.repaired_cluster.topics,
             partition_count: recovery.repaired_cluster.partitions,
             notes: &recovery.notes,
             may_have_losses: recovery.may_have_losses(),
-            has_unread_replicas: !recovery.unread_replicas.is_empty(),
+            not_checked: recovery.not_checked(),
+            read_limit: (!is_bundled).then_some(ByteSize(DEFAULT_READ_LIMIT_BYTES)),
             simpler_repair: alternative,
         };
         let answer = findings.answer(&ctx.suggested_command(&["audit"], &self.paths, flags));

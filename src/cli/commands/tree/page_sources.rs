@@ -1,11 +1,12 @@
 //! What the pages of `cat` need besides the state. Each part is read when a page first asks.
 
+use crate::answers::maintenance::outage_rows::StopDoubts;
 use crate::base::side_by_side::side_by_side;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
 use crate::cli::output::progress::start_spinner;
 use crate::history::HistoryIndex;
-use crate::image::{Image, State};
+use crate::image::{Image, Needs, State};
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, LifetimeFocus};
 use crate::plan::Premises;
@@ -109,9 +110,9 @@ fn lifetime_focus(subjects: &[Subject], image: &Image) -> LifetimeFocus {
 
 fn find_problems(path: &Path, ctx: &Context) -> Option<Findings> {
     let assessment = assess_cluster(path, ctx).ok()?;
-    let premises = Premises::new(
-        &assessment,
-        &ctx.given_configs_for(assessment.cluster.best_node().state().image()),
-    );
-    Some((StopPredictions::new(premises), ProblemMarks::new(&assessment)))
+    let given = ctx.given_configs_for(assessment.cluster.best_node().state().image());
+    let premises = Premises::new(&assessment, &given);
+    let unread = ctx.find_unread_files(&[path.to_owned()], &ctx.request(Needs::Health));
+    let doubts = StopDoubts::new(&assessment, &given, !unread.is_empty(), ctx.at.is_some());
+    Some((StopPredictions::new(premises, doubts), ProblemMarks::new(&assessment)))
 }

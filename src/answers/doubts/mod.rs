@@ -1,0 +1,87 @@
+//! What an answer leaves open, assumes or has not read, and where on its page that stands.
+//!
+//! Nobody reads on after a pass, so what it assumes or has not read follows its headline. All other
+//! doubts end the page in one block. Each stands once.
+
+pub(crate) mod dead_node;
+
+use crate::base::answer::Headline;
+use crate::base::text::{Detail, says, to_sentence};
+use crate::diagnosis::NotChecked;
+use crate::log::Log;
+use itertools::Itertools as _;
+
+/// The doubts of one answer. The texts are clauses or sentences, and are not escaped.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Doubts {
+    /// What could change the answer, and what settles that.
+    pub(super) open: Vec<String>,
+    pub(super) assumptions: Vec<String>,
+    pub(super) not_checked: Vec<NotChecked>,
+    pub(super) is_of_pass: bool,
+}
+
+/// The doubts for one place on a page.
+#[derive(Debug, Default)]
+pub(crate) struct DoubtLines {
+    pub sentences: Vec<String>,
+    /// The sentence that follows them, and begins with "Not checked".
+    pub not_checked: Option<String>,
+}
+
+impl DoubtLines {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.sentences.is_empty() && self.not_checked.is_none()
+    }
+}
+
+impl Doubts {
+    /// Leaves out those that `headline` states.
+    pub(super) fn apart_from(mut self, headline: &Headline) -> Self {
+        let text = headline.text();
+        self.open.retain(|doubt| !says(&text, doubt));
+        self.assumptions.retain(|doubt| !says(&text, doubt));
+        self
+    }
+
+    /// What stands right below the headline.
+    pub(crate) fn first_lines(&self, detail: Detail) -> DoubtLines {
+        if !self.is_of_pass {
+            return DoubtLines::default();
+        }
+        DoubtLines {
+            sentences: to_sentences(&self.assumptions),
+            not_checked: self.describe_not_checked(detail),
+        }
+    }
+
+    /// What ends the page.
+    pub(crate) fn last_lines(&self, detail: Detail) -> DoubtLines {
+        if self.is_of_pass {
+            return DoubtLines { sentences: to_sentences(&self.open), not_checked: None };
+        }
+        DoubtLines {
+            sentences: to_sentences(self.open.iter().chain(&self.assumptions)),
+            not_checked: self.describe_not_checked(detail),
+        }
+    }
+
+    /// What was not checked, for a row that has its own label.
+    pub(crate) fn list_not_checked(&self, detail: Detail) -> Option<String> {
+        let list = self.not_checked.iter().map(|entry| entry.text(detail)).unique().join(", ");
+        (!list.is_empty()).then_some(list)
+    }
+
+    fn describe_not_checked(&self, detail: Detail) -> Option<String> {
+        Some(format!("Not checked: {}.", self.list_not_checked(detail)?))
+    }
+}
+
+fn to_sentences<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<String> {
+    texts.into_iter().map(|text| to_sentence(text)).unique().collect()
+}
+
+/// The values of `--assume` that have been needed so far, as a clause.
+pub(super) fn describe_assumed_values(log: &Log) -> Option<String> {
+    log.assumed_configs().describe_used()
+}
