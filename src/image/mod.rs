@@ -37,6 +37,7 @@ pub use state_machine::configs::ConfigResource;
 pub(crate) use state_machine::configs::{Configs, ResourceConfigs};
 pub(crate) use state_machine::features::KRAFT_VERSION;
 pub use state_machine::features::{Features, METADATA_VERSION};
+pub(crate) use state_machine::interner::Interner;
 pub use state_machine::partition::{Directories, Partition, PartitionView};
 pub use state_machine::partition_counts::PartitionCounts;
 pub(crate) use state_machine::quorum::QuorumKind;

@@ -27,6 +27,10 @@ pub(crate) fn topic_with_extra_config(difference: &Difference) -> Option<&Arc<st
 /// The topic configs that one of two states of a cluster has from a snapshot, and the other lacks.
 /// Empty if the records between their ends may account for that.
 pub(crate) fn find_configs_of_only_one(one: &State, other: &State) -> Vec<TopicConfigKey> {
+    if one.image().configs().has_keys_of(other.image().configs()) {
+        return Vec::new();
+    }
+
     let mut found = Vec::new();
     let pairs = topic_configs(one.image())
         .merge_join_by(topic_configs(other.image()), |(a, _), (b, _)| a.cmp(b));

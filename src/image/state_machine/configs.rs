@@ -33,8 +33,7 @@ impl Configs {
         &self,
     ) -> impl Iterator<Item = (&ConfigResource, &Arc<ResourceConfigs>)> {
         let first = ConfigResource { kind: ConfigResourceType::BROKER.0, name: Arc::default() };
-        self.0
-            .range(first..)
+        self.iter_from(first)
             .take_while(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0)
     }
 
@@ -45,11 +44,12 @@ impl Configs {
 
     // Kafka: ConfigurationDelta.replay: null deletes, an empty string is a value.
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ConfigRecord<'_>) -> Change {
-        let resource = ConfigResource {
-            kind: record.resource_type,
-            name: record.resource_name.to_str().into(),
+        let name = match self.last_owner() {
+            Some(last) if record.resource_name == *last.name => Arc::clone(&last.name),
+            _ => record.resource_name.to_str().into(),
         };
-        let key: Arc<str> = record.name.to_str().into();
+        let resource = ConfigResource { kind: record.resource_type, name };
+        let key = self.intern_key(&record.name.to_str());
         let after = record.value.is_some().then_some(handle);
         let before = self.replace(&resource, &key, after);
         if before.is_none() && after.is_none() {
@@ -61,7 +61,7 @@ impl Configs {
     // Kafka: ConfigurationControlManager.deleteTopicConfigs; the image loaders of brokers do so
     // only for configs that an earlier flush knew (ConfigurationsDelta.replay(RemoveTopicRecord)).
     pub(crate) fn remove_topic(&mut self, name: &Arc<str>) -> Option<Arc<ResourceConfigs>> {
-        self.0.remove(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() })
+        self.remove_owner(&ConfigResource { kind: ConfigResourceType::TOPIC.0, name: name.clone() })
     }
 }
 

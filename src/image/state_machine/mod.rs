@@ -5,6 +5,7 @@ pub(crate) mod broker_lists;
 pub(crate) mod cluster;
 pub(crate) mod configs;
 pub(crate) mod features;
+pub(crate) mod interner;
 pub(crate) mod partition;
 pub(crate) mod partition_counts;
 pub(crate) mod quorum;

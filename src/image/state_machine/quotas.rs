@@ -72,7 +72,7 @@ pub(crate) type Quotas = KeyValuesByOwner<QuotaEntity, Quota>;
 impl Quotas {
     pub(crate) fn set(&mut self, handle: RecordRef, record: &ClientQuotaRecord<'_>) -> Change {
         let entity = QuotaEntity::from_record(record);
-        let key: Arc<str> = record.key.to_str().into();
+        let key = self.intern_key(&record.key.to_str());
         let after = (!record.remove).then_some(Quota { value: record.value, record: handle });
         let before = self.replace(&entity, &key, after);
         if before.is_none() && after.is_none() {

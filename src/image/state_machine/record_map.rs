@@ -1,6 +1,7 @@
 //! Maps for objects that a single record defines: ACLs, SCRAM credentials, delegation tokens,
 //! configs and quotas.
 
+use super::interner::Interner;
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,25 +9,73 @@ use std::sync::Arc;
 /// Maps each object's key to the record that set it.
 pub(crate) type RecordMap<K> = BTreeMap<K, RecordRef>;
 
+/// Kafka has about 500 keys, but a log can have any number, and they would outlive their settings.
+const MAX_INTERNED_KEYS: usize = 1024;
+
+type Settings<V> = Arc<BTreeMap<Arc<str>, V>>;
+
+/// An index into the settings of all owners.
+type Slot = usize;
+
 /// Settings by owner and key, such as the configs of each resource. Clones share the settings of
 /// unchanged owners.
 #[derive(Clone, Debug)]
-pub(crate) struct KeyValuesByOwner<O, V>(pub(super) BTreeMap<O, Arc<BTreeMap<Arc<str>, V>>>);
+pub(crate) struct KeyValuesByOwner<O, V> {
+    slots: Arc<BTreeMap<O, Slot>>,
+    /// `None` in the free slots.
+    settings: Vec<Option<Settings<V>>>,
+    free_slots: Vec<Slot>,
+    /// The owner that was last given a setting. Its records usually follow each other.
+    last_owner: Option<(O, Slot)>,
+    keys: Interner,
+}
 
 impl<O, V> Default for KeyValuesByOwner<O, V> {
     fn default() -> Self {
-        Self(BTreeMap::new())
+        Self {
+            slots: Arc::default(),
+            settings: Vec::new(),
+            free_slots: Vec::new(),
+            last_owner: None,
+            keys: Interner::default(),
+        }
     }
 }
 
 impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
     /// The owners that have a setting, in order.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&O, &Arc<BTreeMap<Arc<str>, V>>)> {
-        self.0.iter()
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&O, &Settings<V>)> {
+        self.slots.iter().filter_map(|(owner, slot)| Some((owner, self.settings[*slot].as_ref()?)))
     }
 
-    pub(crate) fn get(&self, owner: &O) -> Option<&Arc<BTreeMap<Arc<str>, V>>> {
-        self.0.get(owner)
+    /// The same from `first` on.
+    pub(super) fn iter_from(&self, first: O) -> impl Iterator<Item = (&O, &Settings<V>)> {
+        let slots = self.slots.range(first..);
+        slots.filter_map(|(owner, slot)| Some((owner, self.settings[*slot].as_ref()?)))
+    }
+
+    pub(crate) fn get(&self, owner: &O) -> Option<&Settings<V>> {
+        self.settings[*self.slots.get(owner)?].as_ref()
+    }
+
+    /// Whether both have the same owners with the same keys, whatever their values.
+    pub(crate) fn has_keys_of(&self, other: &Self) -> bool {
+        self.slots.len() == other.slots.len()
+            && self.iter().zip(other.iter()).all(|((owner, ours), (other_owner, theirs))| {
+                owner == other_owner && (Arc::ptr_eq(ours, theirs) || ours.keys().eq(theirs.keys()))
+            })
+    }
+
+    pub(super) fn last_owner(&self) -> Option<&O> {
+        self.last_owner.as_ref().map(|(owner, _)| owner)
+    }
+
+    /// The copy of a key that all owners share.
+    pub(super) fn intern_key(&mut self, key: &str) -> Arc<str> {
+        if self.keys.len() == MAX_INTERNED_KEYS {
+            self.keys = Interner::default();
+        }
+        self.keys.intern(key)
     }
 
     /// Sets a key, or deletes it for `None`, and returns its old value. An owner is removed with
@@ -38,14 +87,81 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
         value: Option<V>,
     ) -> Option<V> {
         if let Some(value) = value {
-            return Arc::make_mut(self.0.entry(owner.clone()).or_default())
-                .insert(key.clone(), value);
+            let slot = self.find_or_add_slot(owner);
+            let settings = Arc::make_mut(self.settings[slot].get_or_insert_default());
+            return settings.insert(Arc::clone(key), value);
         }
-        let settings = Arc::make_mut(self.0.get_mut(owner)?);
+
+        let settings = Arc::make_mut(self.settings[*self.slots.get(owner)?].as_mut()?);
         let before = settings.remove(key);
         if settings.is_empty() {
-            self.0.remove(owner);
+            self.remove_owner(owner);
         }
         before
+    }
+
+    fn find_or_add_slot(&mut self, owner: &O) -> Slot {
+        if let Some((last, slot)) = &self.last_owner
+            && last == owner
+        {
+            return *slot;
+        }
+
+        let slot = *Arc::make_mut(&mut self.slots).entry(owner.clone()).or_insert_with(|| {
+            self.free_slots.pop().unwrap_or_else(|| {
+                self.settings.push(None);
+                self.settings.len() - 1
+            })
+        });
+        self.last_owner = Some((owner.clone(), slot));
+        slot
+    }
+
+    /// Removes an owner, and returns its settings.
+    pub(super) fn remove_owner(&mut self, owner: &O) -> Option<Settings<V>> {
+        let slot = *self.slots.get(owner)?;
+        Arc::make_mut(&mut self.slots).remove(owner);
+        self.free_slots.push(slot);
+        self.last_owner = None;
+        self.settings[slot].take()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_agree_with_a_plain_map_and_leave_clones_alone() {
+        let flatten = |map: &KeyValuesByOwner<u32, u32>| {
+            let mut all = BTreeMap::new();
+            for (owner, settings) in map.iter() {
+                assert!(!settings.is_empty());
+                all.extend(settings.iter().map(|(key, value)| ((*owner, key.clone()), *value)));
+            }
+            all
+        };
+
+        let mut map = KeyValuesByOwner::default();
+        let mut expected = BTreeMap::new();
+        let mut random = 1u32;
+        for step in 0..2000 {
+            random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+            let owner = (random >> 16) % 4;
+            let key = map.intern_key(["a", "b"][(random >> 24) as usize % 2]);
+            let clone = map.clone();
+            let before = expected.clone();
+
+            if random >> 31 == 0 {
+                let old = expected.insert((owner, key.clone()), step);
+                assert_eq!(map.replace(&owner, &key, Some(step)), old);
+            } else {
+                assert_eq!(map.replace(&owner, &key, None), expected.remove(&(owner, key)));
+            }
+            assert_eq!(flatten(&map), expected);
+            assert_eq!(flatten(&clone), before);
+            assert_eq!(map.has_keys_of(&clone), expected.keys().eq(before.keys()));
+        }
+        assert!(map.settings.len() <= 4);
     }
 }

@@ -299,8 +299,15 @@ pub fn all() -> &'static [ConfigKey] {
 
 /// The definition of a key in a scope.
 pub(crate) fn exact_definition(scope: Scope, name: &str) -> Option<&'static ConfigKey> {
-    let found = all().binary_search_by(|c| (c.scope, c.name).cmp(&(scope, name)));
-    found.ok().and_then(|index| all().get(index))
+    type ByName = foldhash::HashMap<&'static str, &'static ConfigKey>;
+    static BY_SCOPE: LazyLock<BTreeMap<Scope, ByName>> = LazyLock::new(|| {
+        let mut by_scope = BTreeMap::<Scope, ByName>::new();
+        for config in all() {
+            by_scope.entry(config.scope).or_default().insert(config.name, config);
+        }
+        by_scope
+    });
+    BY_SCOPE.get(&scope)?.get(name).copied()
 }
 
 /// Looks up the definition of a resource's key. A broker key prefixed with

@@ -4,9 +4,10 @@
 //! `validators.json` those of `AbstractKafkaConfig`, each under the first sampled release that has
 //! it.
 
-use super::{ConfigKey, Scope, Type, exact_definition};
+use super::{ConfigKey, Scope, Type, all, exact_definition};
 use crate::kafka::releases::{NEWEST_RELEASE, Release, ReleaseRange};
 use crate::kafka::secrets::is_masked_value;
+use foldhash::HashMap;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -58,6 +59,12 @@ impl Validator {
 
 const GZIP_LEVEL_KEY: &str = "compression.gzip.level";
 
+/// The topic configs of the newest release.
+static TOPIC_VALIDATORS: LazyLock<HashMap<&str, (&ConfigKey, Validator)>> = LazyLock::new(|| {
+    let current = all().iter().filter(|it| it.scope == Scope::Topic && it.is_in_latest_release());
+    current.map(|it| (it.name, (it, Validator::for_topic(it.name)))).collect()
+});
+
 static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>> =
     LazyLock::new(|| {
         #[derive(Deserialize)]
@@ -86,15 +93,14 @@ pub(crate) fn first_release_rejecting(key: &str, value: &str) -> Option<Release>
 /// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts
 /// it. Unknown keys accept any value.
 pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
-    let definition = exact_definition(Scope::Topic, key)
-        .filter(|definition| definition.is_in_latest_release())?;
+    let (definition, validator) = TOPIC_VALIDATORS.get(key)?;
     if first_release_rejecting(key, value).is_some() {
         return Some(format!(
             "Kafka 4.1 and later require at least {MIN_SEGMENT_BYTES} (earlier releases: \
              {OLD_MIN_SEGMENT_BYTES})"
         ));
     }
-    find_value_error(definition, value, &Validator::for_topic(key))
+    find_value_error(definition, value, validator)
 }
 
 /// Returns why a node of `release` does not start with this value in its `server.properties`, or

@@ -26,21 +26,15 @@ impl Image {
     /// reads the configs of all topics at startup.
     // Kafka: BrokerMetadataPublisher.initializeManagers, LogManager.fetchTopicConfigOverrides.
     pub(crate) fn invalid_topic_configs(&self) -> impl Iterator<Item = InvalidTopicConfig<'_>> {
-        let topics = self.configs().iter().filter(|(resource, _)| {
-            // Configs of deleted topics are not read.
-            resource.kind == ConfigResourceType::TOPIC.0
-                && self.topics().by_name(&resource.name).is_some()
-        });
+        let owners = self.configs().iter();
+        let topics = owners.filter(|(resource, _)| resource.kind == ConfigResourceType::TOPIC.0);
         let all = topics.flat_map(|(resource, configs)| configs.iter().map(move |c| (resource, c)));
         all.filter_map(|(resource, (key, record))| {
             let value = self.config_value(*record)?;
-            Some(InvalidTopicConfig {
-                resource,
-                key,
-                reason: topic_value_error(key, &value)?,
-                value,
-                record: *record,
-            })
+            let reason = topic_value_error(key, &value)?;
+            // Configs of deleted topics are not read.
+            self.topics().by_name(&resource.name)?;
+            Some(InvalidTopicConfig { resource, key, reason, value, record: *record })
         })
     }
 }
