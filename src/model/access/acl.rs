@@ -72,27 +72,33 @@ impl Acl {
         record: RecordRef,
         supports_ranges: bool,
     ) -> Option<Self> {
+        Self::read_sharing(records, record, supports_ranges, |text| text.into())
+    }
+
+    /// The same with the texts that `share` returns. Thousands of ACLs may have one principal.
+    pub(super) fn read_sharing(
+        records: RecordResolver<'_>,
+        record: RecordRef,
+        supports_ranges: bool,
+        mut share: impl FnMut(&str) -> Arc<str>,
+    ) -> Option<Self> {
         let MetadataRecord::AccessControlEntry(entry) = records.read(record)? else { return None };
         let binding = AclBinding {
-            principal: entry.principal.to_str().into(),
+            principal: share(&entry.principal.to_str()),
             resource_type: AclResourceType(entry.resource_type),
-            resource_name: entry.resource_name.to_str().into(),
+            resource_name: share(&entry.resource_name.to_str()),
             pattern_type: AclPatternType(entry.pattern_type),
-            host: entry.host.to_str().into(),
+            host: share(&entry.host.to_str()),
             operation: AclOperation(entry.operation),
             permission: AclPermissionType(entry.permission_type),
         };
         let resources = Resources::from_pattern(
             binding.resource_type,
             binding.pattern_type,
-            &binding.resource_name,
+            Arc::clone(&binding.resource_name),
         );
 
-        let mut scope = Scope::from(resources);
-        // There may be 200,000 ACLs, so each keeps its texts only once.
-        if scope.resources.name == binding.resource_name {
-            scope.resources.name = Arc::clone(&binding.resource_name);
-        }
+        let scope = Scope::from(resources);
         let mut acl =
             Self { id: entry.id, record: Some(record), binding, scope, period: Period::default() };
         if !acl.has_untyped_principal() {

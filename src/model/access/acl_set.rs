@@ -1,10 +1,11 @@
 //! The ACLs of a cluster, indexed by their scopes.
 
 use super::{Acl, Hosts, Principal, Resources, Scope};
-use crate::base::sort::sort_by;
-use crate::image::{Broker, Image, METADATA_VERSION};
+use crate::base::sort::{ranks, sort_by, sort_by_ranks};
+use crate::image::{Broker, Image, Interner, METADATA_VERSION};
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use foldhash::HashMap;
+use rayon::prelude::*;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -35,27 +36,39 @@ impl AclSet {
     /// The ACLs of a state.
     pub fn from_image(image: &Image) -> Self {
         let supports_ranges = brokers_support_ranges(image);
-        let records = image.acls().values();
-        let acls = records.filter_map(|&acl| Acl::read(image.records(), acl, supports_ranges));
-        Self::new(acls.collect(), supports_ranges)
+
+        // In the order of their IDs, the records are scattered all over the files.
+        let mut records = Vec::from_iter(image.acls().values().copied());
+        records.sort_unstable();
+
+        let mut texts = Interner::default();
+        let mut acls = Vec::with_capacity(records.len());
+        for record in records {
+            let share = |text: &str| texts.intern(text);
+            acls.extend(Acl::read_sharing(image.records(), record, supports_ranges, share));
+        }
+        Self::new(acls, supports_ranges)
     }
 
     pub(super) fn new(mut sorted: Vec<Acl>, supports_ranges: bool) -> Self {
-        sort_by(&mut sorted, |a, b| {
-            (&a.scope, &a.binding, a.record).cmp(&(&b.scope, &b.binding, b.record))
-        });
+        sort(&mut sorted);
 
         let mut set = Self { supports_ranges, ..Self::default() };
-        let mut by_principal = HashMap::<Principal, Vec<usize>>::default();
         let mut by_resources = BTreeMap::<_, SectionsByName>::new();
+        let mut start = 0;
+        for section in sorted.chunk_by(have_same_resources) {
+            let Resources { resource_type, name, is_single } = &section[0].scope.resources;
+            let sections = by_resources.entry((*resource_type, *is_single)).or_default();
+            sections.insert(Arc::clone(name), start..start + section.len());
+            start += section.len();
+            if !is_single {
+                set.name_prefix_lengths.insert(name.len());
+            }
+        }
+
+        let mut by_principal = HashMap::<Principal, Vec<usize>>::default();
         for (index, Acl { scope, .. }) in sorted.iter().enumerate() {
             by_principal.entry(scope.principal.clone()).or_default().push(index);
-            let Resources { resource_type, name, is_single } = &scope.resources;
-            let sections = by_resources.entry((*resource_type, *is_single)).or_default();
-            sections.entry(Arc::clone(name)).or_insert(index..index).end = index + 1;
-            if !scope.resources.is_single {
-                set.name_prefix_lengths.insert(scope.resources.name.len());
-            }
             if let Hosts::Range(_, bits) = scope.hosts {
                 set.host_prefix_lengths.insert(bits);
             }
@@ -71,6 +84,11 @@ impl AclSet {
     /// All ACLs, in order.
     pub fn iter(&self) -> std::slice::Iter<'_, Acl> {
         self.sorted.iter()
+    }
+
+    /// The resources of each pattern, with its ACLs, in order.
+    pub(crate) fn by_pattern(&self) -> impl Iterator<Item = (&Resources, &[Acl])> {
+        self.sorted.chunk_by(have_same_resources).map(|acls| (&acls[0].scope.resources, acls))
     }
 
     /// The ACLs with exactly this principal.
@@ -109,19 +127,23 @@ impl AclSet {
         sections
     }
 
-    /// The ACLs that apply to every request of a scope, in runs with the same scope.
-    fn covering_runs(&self, scope: &Scope) -> Vec<&[Acl]> {
+    /// The ACLs that apply to every request of a scope, in runs with the same scope. `sections` are
+    /// those of its resources.
+    fn covering_runs<'a>(&self, scope: &Scope, sections: &[&'a [Acl]]) -> Vec<&'a [Acl]> {
         let mut principals = vec![&Principal::Everyone, &scope.principal];
         principals.dedup();
         let mut ranges = vec![Hosts::Any];
         ranges.extend(self.host_prefix_lengths.iter().filter_map(|&n| scope.hosts.widened_to(n)));
 
         let mut runs = Vec::new();
-        for section in self.sections(&scope.resources) {
+        for &section in sections {
             for principal in &principals {
                 let acls = equal_range(section, |found| found.principal.cmp(principal));
                 for hosts in &ranges {
-                    runs.push(equal_range(acls, |found| found.hosts.cmp(hosts)));
+                    let run = equal_range(acls, |found| found.hosts.cmp(hosts));
+                    if !run.is_empty() {
+                        runs.push(run);
+                    }
                 }
             }
         }
@@ -131,8 +153,12 @@ impl AclSet {
     /// The ACLs that apply to every request of a scope, whatever their operation. Of duplicates,
     /// which a damaged log can have in any number, only the first is returned.
     pub(super) fn covering(&self, scope: &Scope) -> Vec<&Acl> {
+        self.covering_in(scope, &self.sections(&scope.resources))
+    }
+
+    fn covering_in<'a>(&self, scope: &Scope, sections: &[&'a [Acl]]) -> Vec<&'a Acl> {
         let mut found = Vec::new();
-        for mut run in self.covering_runs(scope) {
+        for mut run in self.covering_runs(scope, sections) {
             while let Some(first) = run.first() {
                 found.push(first);
                 run = &run[run.partition_point(|acl| acl.binding == first.binding)..];
@@ -155,7 +181,7 @@ impl AclSet {
 
     /// Like [`Self::covering`], with duplicates: in a history these have different periods.
     pub(super) fn all_covering(&self, scope: &Scope) -> impl Iterator<Item = &Acl> + use<'_> {
-        self.covering_runs(scope).into_iter().flatten()
+        self.covering_runs(scope, &self.sections(&scope.resources)).into_iter().flatten()
     }
 
     /// The ACLs on parts of these resources.
@@ -196,16 +222,26 @@ impl AclSet {
         groups.flat_map(|same| same[1..].iter().map(|acl| (acl, &same[0])))
     }
 
-    /// Another ACL that makes this one pointless: it overrides it, or decides the same.
-    ///
+    /// The pointless ACLs in order, each with another one that overrides it or decides the same.
+    pub(crate) fn find_shadowed(&self) -> Vec<(&Acl, &Acl)> {
+        const MIN_PATTERNS_PER_THREAD: usize = 100;
+        let patterns = Vec::from_iter(self.by_pattern());
+        let patterns = patterns.into_par_iter().with_min_len(MIN_PATTERNS_PER_THREAD);
+        let shadowed = patterns.flat_map_iter(|(resources, acls)| {
+            let sections = self.sections(resources);
+            acls.iter().filter_map(move |acl| Some((acl, self.find_shadowing(acl, &sections)?)))
+        });
+        shadowed.collect()
+    }
+
     /// An implied operation does not count, because `kafka-acls.sh --producer` and `--consumer` add
     /// DESCRIBE beside the operation that implies it.
-    pub(crate) fn find_shadowing(&self, acl: &Acl) -> Option<&Acl> {
+    fn find_shadowing<'a>(&self, acl: &Acl, sections: &[&'a [Acl]]) -> Option<&'a Acl> {
         if !acl.can_match() || acl.has_untyped_principal() {
             return None;
         }
 
-        let mut others = self.covering(&acl.scope);
+        let mut others = self.covering_in(&acl.scope, sections);
         others.retain(|other| {
             // Of two spellings of one rule, one has to stay.
             let is_same_rule = other.scope == acl.scope
@@ -218,6 +254,25 @@ impl AclSet {
         });
         others.into_iter().min_by_key(|other| other.is_allow())
     }
+}
+
+/// Sorts by scope, binding and record.
+fn sort(acls: &mut [Acl]) {
+    let resources = ranks(acls.iter().map(|acl| &acl.scope.resources));
+    let principals = ranks(acls.iter().map(|acl| &acl.scope.principal));
+    sort_by_ranks(acls, &resources, &principals);
+
+    let are_tied =
+        |a: &Acl, b: &Acl| a.scope.principal == b.scope.principal && have_same_resources(a, b);
+    for tied in acls.chunk_by_mut(are_tied).filter(|tied| tied.len() > 1) {
+        sort_by(tied, |a, b| {
+            (a.scope.hosts, &a.binding, a.record).cmp(&(b.scope.hosts, &b.binding, b.record))
+        });
+    }
+}
+
+fn have_same_resources(one: &Acl, other: &Acl) -> bool {
+    one.scope.resources == other.scope.resources
 }
 
 fn equal_range(acls: &[Acl], compare: impl Fn(&Scope) -> Ordering) -> &[Acl] {

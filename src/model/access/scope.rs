@@ -53,7 +53,7 @@ impl fmt::Display for Principal {
 
 /// One resource, or all of a type whose names have a prefix. A prefix sorts right before what it
 /// covers.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Resources {
     /// `ANY` only in [`Self::everything`].
     pub resource_type: AclResourceType,
@@ -77,7 +77,7 @@ impl Resources {
         }
         let types =
             [R::TOPIC, R::GROUP, R::CLUSTER, R::TRANSACTIONAL_ID, R::DELEGATION_TOKEN, R::USER];
-        Vec::from(types.map(|it| Self::from_pattern(it, AclPatternType::LITERAL, "*")))
+        Vec::from(types.map(|it| Self::from_pattern(it, AclPatternType::LITERAL, "*".into())))
     }
 
     /// The resource with exactly this name.
@@ -94,13 +94,13 @@ impl Resources {
     pub(super) fn from_pattern(
         resource_type: AclResourceType,
         pattern_type: AclPatternType,
-        name: &str,
+        name: Arc<str>,
     ) -> Self {
         let is_literal = pattern_type == AclPatternType::LITERAL;
-        let resources = if is_literal && name == "*" {
+        let resources = if is_literal && *name == *"*" {
             Self { resource_type, ..Self::everything() }
         } else {
-            Self { resource_type, name: name.into(), is_single: is_literal }
+            Self { resource_type, name, is_single: is_literal }
         };
 
         // There is only one cluster, so all patterns that match it mean the same.

@@ -14,8 +14,7 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
-        let resources = &acl.scope.resources;
+    for (resources, acls) in context.acls.by_pattern() {
         // Prefixed ACLs are meant to cover future resources.
         if !resources.is_single || !resources.can_exist() {
             continue;
@@ -30,7 +29,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             _ => true,
         };
         if !exists {
-            violations.add_lazy(|| (Id::Acl(acl.id), acl.record, acl.describe()));
+            for acl in acls {
+                violations.add_lazy(|| (Id::Acl(acl.id), acl.record, acl.describe()));
+            }
         }
     }
 }

@@ -1,7 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use rayon::prelude::*;
-
-const MIN_ACLS_PER_THREAD: usize = 1_000;
 
 pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State(check), {
     title: "ACLs that are shadowed by a broader ACL",
@@ -17,10 +14,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let acls = &context.acls;
-    let all = acls.iter().as_slice().par_iter().with_min_len(MIN_ACLS_PER_THREAD);
-    let shadowed: Vec<_> = all.filter_map(|acl| Some((acl, acls.find_shadowing(acl)?))).collect();
-    for (acl, by) in shadowed {
+    for (acl, by) in context.acls.find_shadowed() {
         violations.add_lazy(|| {
             let link = if acl.is_allow() == by.is_allow() { "and so does" } else { "but" };
             let detail = format!("{}, {link} {}, which {}", acl.describe(), by.id, by.describe());
