@@ -232,7 +232,8 @@ fn run_state_rule<'a>(
     options: &'a AuditOptions,
 ) -> Option<Violations<'a>> {
     let Check::State(check) = rule.check else { return None };
-    if rule.reads_unknowns(context.image()) {
+    let is_unwanted = options.skips_isolated_notes && rule.has(Property::IsolatedNote);
+    if is_unwanted || rule.reads_unknowns(context.image()) {
         return None;
     }
 
@@ -490,7 +491,8 @@ fn run_rules_once(
     context.acls = AclSet::from_image(state.image());
     context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
-    for violations in &mut all {
+    // Fixes can take another pass over the partitions, and most rules find nothing.
+    for violations in all.iter_mut().filter(|violations| !violations.is_empty()) {
         if let Check::Partitions { add_fixes: Some(add_fixes), .. } = violations.rule.check {
             add_fixes(&context, violations);
             violations.check_config_edits(&context);

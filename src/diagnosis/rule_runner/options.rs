@@ -59,6 +59,8 @@ pub struct AuditOptions {
     pub lists_counted_partitions: bool,
     /// Whether to leave out the pass over the partitions, so that the rules see none.
     pub skips_partitions: bool,
+    /// Whether to leave out the notes that nothing else depends on.
+    pub skips_isolated_notes: bool,
     /// Set if the rules also go by `--assume` and by the output of `kafka-configs.sh`, which prove
     /// no start. It has the static configs of all nodes, from any source.
     pub unproven_configs: Option<Vec<ServerProperties>>,
@@ -101,6 +103,7 @@ impl Default for AuditOptions {
             max_listed_objects: 100,
             lists_counted_partitions: false,
             skips_partitions: false,
+            skips_isolated_notes: false,
             unproven_configs: None,
             ignores_assumptions: false,
             candidate: None,

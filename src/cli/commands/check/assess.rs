@@ -48,6 +48,10 @@ pub(super) fn assess_newest_copies(
         let now = *options.audit_options.now.get_or_insert_with(Timestamp::now);
         options.max_age = Some(MaxAge { millis, now });
     }
+    // At a prompt, the next command may want the notes of the same assessment.
+    if ctx.kept.is_some() {
+        options.audit_options.skips_isolated_notes = false;
+    }
     ctx.kept_assessment(paths, &options, input, || {
         assess_until_confirmed(
             &ctx.log_options(input),

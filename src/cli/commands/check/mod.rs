@@ -21,7 +21,7 @@ use crate::answers::input::{AssessedClusters, of_server_logs};
 use crate::base::answer::{Answer, Doubt};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
-use crate::base::problem::Problem;
+use crate::base::problem::{Problem, Severity};
 use crate::base::text::Escaped;
 use crate::cli::args::config_files;
 use crate::cli::args::contradictions::StateCaveats;
@@ -105,6 +105,11 @@ impl<'a> CheckRequest<'a> {
         } else {
             FailOn::Warning
         });
+        // Even the short text of `audit` counts the notes.
+        options.audit_options.skips_isolated_notes = command == CheckCommand::Info
+            && check_args.format == CheckFormat::Text
+            && !check_args.verbose
+            && !fail_on.includes(Severity::Info);
         let is_only_for_start = command == CheckCommand::Verify;
         let filter = CauseFilter { is_only_for_start, ..CauseFilter::default() };
         let needs = if command == CheckCommand::Verify { Needs::Everything } else { Needs::Health };

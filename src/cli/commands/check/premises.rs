@@ -22,11 +22,12 @@ pub(crate) struct CheckedCluster {
     audit_command: String,
 }
 
-/// Diagnoses the cluster at `path` that has records.
+/// Diagnoses the cluster at `path` that has records, for an answer that shows no notes.
 pub(crate) fn assess_cluster(path: &Path, ctx: &Context) -> Result<Assessment, Failure> {
     let input = &request_without_given_files(ctx);
-    let all =
-        assess_newest_copies(&[path.to_owned()], &DiagnoseOptions::default(), input, ctx)?.clusters;
+    let mut options = DiagnoseOptions::default();
+    options.audit_options.skips_isolated_notes = true;
+    let all = assess_newest_copies(&[path.to_owned()], &options, input, ctx)?.clusters;
     let main = all.into_iter().min_by_key(|each| !each.diagnosis.situation.has_cluster_state());
     main.ok_or_else(|| usage_error("there is no metadata here"))
 }

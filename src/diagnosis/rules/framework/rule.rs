@@ -57,6 +57,9 @@ pub enum Property {
     Transient,
     /// Every cluster has its problem after a shutdown.
     FollowsShutdown,
+    /// Its problem is always a note, on which no other problem and no step depends. So it need not
+    /// run for an answer that neither shows nor counts notes.
+    IsolatedNote,
 }
 
 /// Builds a [`Rule`] from its id, severity and check, its texts, and any [`Property`]s.

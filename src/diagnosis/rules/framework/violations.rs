@@ -512,6 +512,10 @@ impl<'a> Violations<'a> {
         listed.subjects
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.subjects.count == 0
+    }
+
     pub(crate) fn first_ids(&self) -> &[Id] {
         &self.first_ids
     }

@@ -11,6 +11,7 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
     advice:
         "Find out whether the topic will be created. If not, remove its ACLs with kafka-acls.sh.",
     kafka_references: "AclControlManager, ReplicationControlManager.deleteTopic",
+    properties: [IsolatedNote],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -11,6 +11,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State
         "No action is needed if the broader ACL is intended. If access is being denied by mistake, \
          remove or narrow the DENY.",
     kafka_references: "StandardAuthorizerData.authorize",
+    properties: [IsolatedNote],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

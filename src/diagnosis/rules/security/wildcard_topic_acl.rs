@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("wildcard-topic-acl", Severity::Info, Check:
          applications rarely do.",
     advice: "Check whether each of these principals still needs this access to all topics.",
     kafka_references: "StandardAuthorizerData.authorize, ResourcePattern.WILDCARD_RESOURCE",
-    properties: [AdviceOnlyInspects],
+    properties: [AdviceOnlyInspects, IsolatedNote],
 });
 
 const CHANGES: [AclOperation; 3] = [AclOperation::WRITE, AclOperation::DELETE, AclOperation::ALTER];
