@@ -193,7 +193,7 @@ impl<'a> WhatIf<'a> {
             ids.extend(self.image.quorum().voter_ids().iter().map(|id| id.0));
 
             let failures = Vec::from_iter(ids.iter().map(|&id| self.resolve(&[id].into())));
-            let outages = Outage::simulate_each(&self.serving(caught_up), &failures);
+            let outages = Outage::find_harm_of_each(&self.serving(caught_up), &failures);
             Rc::new(ids.into_iter().zip(outages).collect())
         });
         Rc::clone(outages)

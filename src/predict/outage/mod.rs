@@ -21,11 +21,12 @@ pub use service::ServingCluster;
 use crate::base::broker_map::BrokerMap;
 use crate::base::caveat::FILES_ARE_IN_USE;
 use crate::base::text::{join_and, join_with_noun};
-use crate::image::{Partition, Topic};
+use crate::image::{BrokerList, Partition, Topic};
 use crate::model::availability::{LeaderCandidates, workable_min_isrs};
 use crate::model::effective_configs::{Config, ConfigSource};
 use crate::model::nodes::quorum_routes::Contact;
 use foldhash::HashMap;
+use itertools::Itertools as _;
 use rayon::prelude::*;
 use serde::Serialize;
 use service::{LedIsr, Placement, Service};
@@ -159,8 +160,29 @@ impl<'a> Outage<'a> {
 
     /// Simulates each of several losses separately, in a single pass over the partitions.
     pub fn simulate_each(cluster: &Arc<ServingCluster<'a>>, all: &[FailedComponents]) -> Vec<Self> {
-        let unharmed: Vec<Self> = all.iter().map(|failed| Self::new(cluster, failed)).collect();
+        Self::simulate_for_topics(cluster, all, cluster.image.topics().iter().collect())
+    }
+
+    /// Like [`Self::simulate_each`], for those who ask only what is certain to be harmed. Healthy
+    /// topics may be missing from the other counts and from the assumptions.
+    pub fn find_harm_of_each(
+        cluster: &Arc<ServingCluster<'a>>,
+        all: &[FailedComponents],
+    ) -> Vec<Self> {
         let mut topics: Vec<_> = cluster.image.topics().iter().collect();
+        if all.iter().all(|failed| failed.brokers.union(&failed.disk_owners).count() <= 1) {
+            let fragile = topics.into_par_iter().filter(|it| !cluster.can_lose_any_broker(it));
+            topics = fragile.collect();
+        }
+        Self::simulate_for_topics(cluster, all, topics)
+    }
+
+    fn simulate_for_topics(
+        cluster: &Arc<ServingCluster<'a>>,
+        all: &[FailedComponents],
+        mut topics: Vec<&'a Arc<Topic>>,
+    ) -> Vec<Self> {
+        let unharmed: Vec<Self> = all.iter().map(|failed| Self::new(cluster, failed)).collect();
         topics.sort_by(|a, b| a.name().cmp(b.name()));
 
         let chunk_size = topics.len().div_ceil(rayon::current_num_threads()).max(1);
@@ -494,6 +516,12 @@ fn outages_by_broker(outages: &[Outage<'_>]) -> BrokerMap<Vec<BrokerOutage>> {
     by_broker
 }
 
+/// The one broker that these outages take replicas from, if there is no other.
+fn find_only_broker(outages: &[Outage<'_>]) -> Option<i32> {
+    let brokers = outages.iter().flat_map(|it| it.failed.brokers.union(&it.failed.disk_owners));
+    brokers.copied().dedup().exactly_one().ok()
+}
+
 /// Adds to each outage how these topics fare without its parts.
 fn compare_topics<'a>(
     cluster: &ServingCluster<'a>,
@@ -508,10 +536,19 @@ fn compare_topics<'a>(
     let mut concerned: Vec<usize> = Vec::new();
     let mut lost_positions: Vec<Vec<usize>> = vec![Vec::new(); outages.len()];
 
+    // Most partitions show without being decoded that they are not on one particular broker.
+    let records = cluster.image.records();
+    let only_broker = find_only_broker(&outages);
+    let may_lose_replica = |partition: &&Partition| {
+        only_broker.is_none_or(|id| records.is_broker_in_list(partition, BrokerList::Replicas, id))
+    };
+
     for &topic in topics {
-        cluster.image.records().prefetch_partitions([topic.as_ref()]);
+        if only_broker.is_none() {
+            records.prefetch_partitions([topic.as_ref()]);
+        }
         let mut placement = Placement::for_topic(cluster, topic);
-        for partition in topic.partitions() {
+        for partition in topic.partitions().iter().filter(may_lose_replica) {
             placement.load(partition);
             for (position, replica) in placement.replicas.iter().enumerate() {
                 for &BrokerOutage { index, is_whole_broker } in

@@ -10,8 +10,8 @@ use crate::image::{BrokerState, Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::log::ServerProperties;
 use crate::model::availability::{
-    MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect, is_directory_online,
-    required_isr_count,
+    MinIsrResolver, ReplicaSet, Standing, Standings, UncleanElectionPolicy, elect, has_duplicates,
+    is_directory_online, required_isr_count,
 };
 use crate::model::effective_configs::{Config, ConfigSource, EffectiveConfigs, PerBroker};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
@@ -44,6 +44,8 @@ struct InheritedMinIsr {
 struct RegisteredBroker {
     /// Whether it is neither fenced nor shutting down.
     is_active: bool,
+    /// Whether its files keep it from serving.
+    is_down: bool,
     /// Those that have not failed.
     log_dirs: Vec<Uuid>,
 }
@@ -79,6 +81,7 @@ impl<'a> ServingCluster<'a> {
             let value = min_isr.resolve(None, leader);
             InheritedMinIsr { value, is_guessed: min_isr.is_guessed(leader) }
         });
+        let brokers = read_brokers(image, &readiness);
         Self {
             image,
             configs,
@@ -88,7 +91,7 @@ impl<'a> ServingCluster<'a> {
             min_isr,
             inherited_min_isr,
             routes: QuorumRoutes::from_configs(configs),
-            brokers: read_brokers(image),
+            brokers,
         }
     }
 
@@ -99,17 +102,51 @@ impl<'a> ServingCluster<'a> {
         inherited.map_among(1..=isr.highest_min_isr, |min_isr| size < *min_isr)
     }
 
+    /// Whether a topic is so healthy that the loss of no single broker can have an [`Impact`] on it.
+    /// This is much faster than to try each, and says no where it would take a closer look.
+    pub(super) fn can_lose_any_broker(&self, topic: &Topic) -> bool {
+        let ids = (topic.id(), i32::MIN)..=(topic.id(), i32::MAX);
+        if self.readiness.incomplete_replicas.range(ids).next().is_some() {
+            return false;
+        }
+        let min_isr = self.min_isr.topic_override(topic);
+        topic.partitions().iter().all(|partition| self.can_lose_any_replica(partition, min_isr))
+    }
+
+    fn can_lose_any_replica(&self, partition: &Partition, topic_min_isr: Option<i32>) -> bool {
+        let view = self.image.records().partition_view(partition);
+        let in_sync = ReplicaSet::new(view.isr);
+        let remaining = i32::try_from(view.replicas.len()).unwrap_or(i32::MAX) - 1;
+        let can_take_over = |(id, directory): (i32, Uuid)| {
+            let Some(broker) = self.brokers.get(id) else { return false };
+            broker.is_active
+                && !broker.is_down
+                && in_sync.contains(id)
+                && is_directory_online(directory, broker.log_dirs.iter().copied())
+                && !self.readiness.offline_disks.contains(&directory)
+                && topic_min_isr.unwrap_or_else(|| self.inherited_min_isr.of(id).value.0)
+                    <= remaining
+        };
+
+        let mut replicas = view.replicas.iter().zip(view.directories.iter());
+        remaining > 0
+            && view.directories.iter().count() == view.replicas.len()
+            && !has_duplicates(view.replicas)
+            && replicas.all(can_take_over)
+    }
+
     /// Whether a majority of the voters works as things are. `None` if that is unknown.
     pub(crate) fn has_majority(&self) -> Option<bool> {
         RemainingVoters::predict(self, &FailedComponents::default()).has_majority
     }
 }
 
-fn read_brokers(image: &Image) -> BrokerMap<RegisteredBroker> {
+fn read_brokers(image: &Image, readiness: &Readiness) -> BrokerMap<RegisteredBroker> {
     let mut brokers = BrokerMap::default();
     for broker in image.cluster().brokers().values() {
         *brokers.entry(broker.id) = RegisteredBroker {
             is_active: broker.state() == BrokerState::Active,
+            is_down: readiness.is_down(broker.id),
             log_dirs: registered_dirs(image, broker.id),
         };
     }

@@ -88,6 +88,8 @@ fn node_failure(broker: i32, image: &Image) -> Option<FailedComponents> {
 pub(crate) struct StopPredictions {
     pub(crate) premises: Premises,
     doubts: StopDoubts,
+    /// Set if no other broker's page will be shown.
+    only_brokers: Option<Vec<i32>>,
     sections_by_broker: OnceLock<BTreeMap<i32, StopSection>>,
 }
 
@@ -99,7 +101,16 @@ struct StopSection {
 
 impl StopPredictions {
     pub(crate) fn new(premises: Premises, doubts: StopDoubts) -> Self {
-        Self { premises, doubts, sections_by_broker: OnceLock::new() }
+        Self { premises, doubts, only_brokers: None, sections_by_broker: OnceLock::new() }
+    }
+
+    /// Leaves out the brokers that are not among these subjects.
+    pub(crate) fn limit_to(&mut self, subjects: &[Subject]) {
+        let ids = subjects.iter().filter_map(|subject| match subject {
+            Subject::Broker(id) | Subject::Controller(id) => Some(*id),
+            _ => None,
+        });
+        self.only_brokers = Some(ids.collect());
     }
 
     fn section(&self, broker: i32, derived: &DerivedState<'_>) -> Option<&StopSection> {
@@ -111,7 +122,9 @@ impl StopPredictions {
         let mut ids = Vec::new();
         let mut failures = Vec::new();
         for &id in derived.state().image().cluster().brokers().keys() {
-            if let Some(failed) = node_failure(id, cluster.image) {
+            if self.only_brokers.as_ref().is_none_or(|only| only.contains(&id))
+                && let Some(failed) = node_failure(id, cluster.image)
+            {
                 ids.push(id);
                 failures.push(failed);
             }

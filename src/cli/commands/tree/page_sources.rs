@@ -74,10 +74,13 @@ impl<'a> PageSources<'a> {
         let derived = &self.derived;
         let secrets = ctx.flags.secrets_mode();
         let wanted = if self.is_for_all_objects { None } else { Some(subjects) };
-        let (findings, history) = side_by_side(
+        let (mut findings, history) = side_by_side(
             || find_problems(path, ctx),
             || build_history_index_for(derived, wanted, secrets),
         );
+        if let (Some((predictions, _)), Some(wanted)) = (&mut findings, wanted) {
+            predictions.limit_to(wanted);
+        }
         self.keep_findings(findings, ctx);
         self.history.get_or_init(|| history);
 
