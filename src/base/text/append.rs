@@ -6,6 +6,7 @@ use crate::base::ids::Uuid;
 pub(crate) trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
     fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
+    fn add_bool(&mut self, value: bool) -> &mut Self;
     fn add_uuid(&mut self, id: Uuid) -> &mut Self;
 }
 
@@ -48,6 +49,11 @@ impl Append for String {
         let end = self.len() + digits;
         self.add(padded).truncate(end);
         self
+    }
+
+    #[inline]
+    fn add_bool(&mut self, value: bool) -> &mut Self {
+        if value { self.add("true") } else { self.add("false") }
     }
 
     fn add_uuid(&mut self, id: Uuid) -> &mut Self {

@@ -188,7 +188,7 @@ pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) 
         }
         RecordsFormat::DumpLog => Box::new(dump_log::DumpLogFormatter::new(reveal, terminal)),
     };
-    let mut printer = Printer { formatter, out: console.out };
+    let mut printer = Printer::new(formatter, console.out);
     let mut defects = log.defects().clone();
     let summary = RecordWalker::new(KnownSubjects::default(), &filter, &transactions, &mut printer)
         .print_files(&log, files)?;

@@ -9,7 +9,8 @@ use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use crate::base::ids::Offset;
 use crate::base::text::{Append as _, escape};
 use crate::log::{
-    Batch, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind, file_name,
+    Batch, BatchHeader, Codec, Divergence, FileKind, LogFile, Record, RecordError, RecordErrorKind,
+    file_name,
 };
 use crate::record::json::{JsonWriter, write_record_prefix};
 use crate::record::schema::Schemas;
@@ -143,6 +144,23 @@ impl DumpLogFormatter {
     }
 }
 
+fn write_fields_of_magic_2(header: &BatchHeader, out: &mut String) {
+    out.add("baseOffset: ").add_number(header.base_offset.0);
+    out.add(" lastOffset: ").add_number(header.last_offset().0);
+    out.add(" count: ").add_number(header.record_count);
+    out.add(" baseSequence: ").add_number(header.base_sequence);
+    out.add(" lastSequence: ").add_number(header.last_sequence());
+    out.add(" producerId: ").add_number(header.producer_id);
+    out.add(" producerEpoch: ").add_number(header.producer_epoch);
+    out.add(" partitionLeaderEpoch: ").add_number(header.epoch.0);
+    out.add(" isTransactional: ").add_bool(header.is_transactional());
+    out.add(" isControl: ").add_bool(header.is_control());
+    match header.delete_horizon() {
+        Some(time) => out.push_str(&format!(" deleteHorizonMs: OptionalLong[{time}]")),
+        None => out.push_str(" deleteHorizonMs: OptionalLong.empty"),
+    }
+}
+
 fn length_or_minus_one(bytes: Option<&[u8]>) -> i64 {
     bytes.map_or(-1, |bytes| bytes.len() as i64)
 }
@@ -192,39 +210,22 @@ impl RecordFormatter for DumpLogFormatter {
         let crc = redaction::shown_crc(batch, self.reveal);
         if header.magic < 2 {
             // Kafka: the offset of a compressed message is that of its last record.
-            out.push_str(&format!("offset: {}", header.base_offset));
+            out.add("offset: ").add_number(header.base_offset.0);
         } else {
-            out.push_str(&format!(
-                "baseOffset: {} lastOffset: {} count: {} baseSequence: {} lastSequence: {} \
-                 producerId: {} producerEpoch: {} partitionLeaderEpoch: {} isTransactional: {} \
-                 isControl: {} deleteHorizonMs: ",
-                header.base_offset,
-                header.last_offset(),
-                header.record_count,
-                header.base_sequence,
-                header.last_sequence(),
-                header.producer_id,
-                header.producer_epoch,
-                header.epoch,
-                header.is_transactional(),
-                header.is_control(),
-            ));
-            match header.delete_horizon() {
-                Some(time) => out.push_str(&format!("OptionalLong[{time}]")),
-                None => out.push_str("OptionalLong.empty"),
-            }
+            write_fields_of_magic_2(header, out);
         }
-        out.push_str(&format!(
-            " position: {} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: {}\n",
-            batch.position(),
-            timestamp_type_name(batch),
-            header.max_timestamp,
-            header.length,
-            header.magic,
-            header.codec(),
-            crc.map_or_else(|| redaction::REDACTED.to_owned(), |crc| crc.to_string()),
-            batch.has_valid_crc(),
-        ));
+        out.add(" position: ").add_number(batch.position().0);
+        out.add(" ").add(timestamp_type_name(batch)).add(": ").add_number(header.max_timestamp.0);
+        out.add(" size: ").add_number(header.length).add(" magic: ").add_number(header.magic);
+        match header.codec() {
+            Codec::None => out.add(" compresscodec: none"),
+            codec => out.add(" compresscodec: ").add(&codec.to_string()),
+        };
+        match crc {
+            Some(crc) => out.add(" crc: ").add_number(crc),
+            None => out.add(" crc: ").add(redaction::REDACTED),
+        };
+        out.add(" isvalid: ").add_bool(batch.has_valid_crc()).add("\n");
         if matches!(header.codec(), Codec::Unknown(_)) {
             self.note_dump_log_crash(
                 format_args!("codec {} of the line above", header.codec()),

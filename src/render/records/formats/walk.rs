@@ -15,6 +15,7 @@ use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
 use itertools::Itertools as _;
 use std::io::{self, Write};
+use std::mem::take;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -28,16 +29,21 @@ const MAX_SINGLE_THREAD_RECORDS: usize = 1 << 8;
 pub(crate) struct Printer<'o> {
     pub(crate) formatter: Box<dyn RecordFormatter>,
     pub(crate) out: &'o mut dyn Write,
+    buffer: String,
 }
 
-impl Printer<'_> {
+impl<'o> Printer<'o> {
+    pub(crate) fn new(formatter: Box<dyn RecordFormatter>, out: &'o mut dyn Write) -> Self {
+        Self { formatter, out, buffer: String::new() }
+    }
+
     pub(crate) fn emit(
         &mut self,
         write: impl FnOnce(&mut dyn RecordFormatter, &mut String),
     ) -> io::Result<()> {
-        let mut text = String::new();
-        write(&mut *self.formatter, &mut text);
-        self.out.write_all(text.as_bytes())
+        self.buffer.clear();
+        write(&mut *self.formatter, &mut self.buffer);
+        self.out.write_all(self.buffer.as_bytes())
     }
 }
 
@@ -67,6 +73,9 @@ pub(crate) struct RecordWalker<'w, 'l, 'o> {
     current_transaction: Option<usize>,
     printer: &'w mut Printer<'o>,
     summary: WalkSummary,
+    // An idle cluster writes a million batches with one record each, so they share these buffers.
+    pending: Vec<PendingRecord>,
+    chunk: Chunk,
 }
 
 impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
@@ -84,6 +93,8 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
             current_transaction: is_open.then_some(0),
             printer,
             summary: WalkSummary::default(),
+            pending: Vec::new(),
+            chunk: Chunk::default(),
         }
     }
 
@@ -162,24 +173,21 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         if is_batch_printed {
             self.printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
         }
-        let mut pending: Vec<PendingRecord> = Vec::new();
         let mut records = batch.records();
         while let (position, Some(record)) = (records.resume_point(), &records.next()) {
             match record {
                 Ok(record) => {
                     self.track_names(batch, record);
                     let transaction = self.track_transaction(record);
-                    pending.push((position, transaction));
-                    if pending.len() == MAX_PENDING_RECORDS {
-                        self.print_records(batch, &pending, &mut is_batch_printed)?;
-                        pending.clear();
+                    self.pending.push((position, transaction));
+                    if self.pending.len() == MAX_PENDING_RECORDS {
+                        self.print_pending(batch, &mut is_batch_printed)?;
                     }
                 }
                 // Legacy batches are already reported as a defect, and their records are not read.
                 Err(_) if batch.header.magic < 2 => {}
                 Err(fault) => {
-                    self.print_records(batch, &pending, &mut is_batch_printed)?;
-                    pending.clear();
+                    self.print_pending(batch, &mut is_batch_printed)?;
                     if batch.is_trusted() || (batch.may_be_applied() && !batch.is_truncated()) {
                         self.summary.defects.push(batch.record_error_defect(fault));
                     }
@@ -191,51 +199,59 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
                 }
             }
         }
-        self.print_records(batch, &pending, &mut is_batch_printed)
+        self.print_pending(batch, &mut is_batch_printed)
     }
 
-    /// Formats records on all cores, and prints them in order.
-    fn print_records(
+    /// Formats the pending records on all cores, and prints them in order.
+    fn print_pending(
         &mut self,
         batch: &Batch<'l>,
-        pending: &[PendingRecord],
         has_printed_header: &mut bool,
     ) -> io::Result<()> {
         let context = &self.context;
-        let mut print = |printer: &mut Printer<'_>, chunk: Chunk| {
-            self.summary.defects.extend(chunk.defects);
-            self.summary.shown_count += chunk.shown_count;
-            self.summary.unknown_removal_count += chunk.unknown_removal_count;
-            for part in chunk.parts {
+        let pending = self.pending.as_slice();
+        let mut print = |printer: &mut Printer<'_>, chunk: &mut Chunk| -> io::Result<()> {
+            self.summary.defects.extend(take(&mut chunk.defects));
+            self.summary.shown_count += take(&mut chunk.shown_count);
+            self.summary.unknown_removal_count += take(&mut chunk.unknown_removal_count);
+            for part in chunk.parts.drain(..) {
                 if !std::mem::replace(has_printed_header, true) {
                     printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
                 }
                 match part {
-                    ChunkPart::Lines(lines) => {
+                    ChunkPart::Lines(range) => {
                         printer.emit(|formatter, out| formatter.flush_folded(out))?;
-                        printer.out.write_all(lines.as_bytes())?;
+                        printer.out.write_all(&chunk.text.as_bytes()[range])?;
                     }
                     ChunkPart::Folded(offset, time) => {
                         printer.formatter.add_folded_record(offset, time)
                     }
                 }
             }
+            chunk.text.clear();
             Ok(())
         };
+
         if pending.len() > MAX_SINGLE_THREAD_RECORDS && !batch.header.is_control() {
             let formatter = self.printer.formatter.clone_for_thread();
-            let make = |rows| context.format_chunk(&*formatter, batch, pending, rows);
-            return format_chunks_in_parallel(0..pending.len(), &make, &mut |chunk, _| {
-                print(self.printer, chunk)
-            });
+            let make = |rows: Range<usize>| {
+                let mut chunk = Chunk { text: new_chunk_buffer(&rows), ..Chunk::default() };
+                let end = context.fill_chunk(&mut chunk, &*formatter, batch, pending, rows);
+                (chunk, end)
+            };
+            format_chunks_in_parallel(0..pending.len(), &make, &mut |mut chunk, _| {
+                print(self.printer, &mut chunk)
+            })?;
+        } else {
+            let mut next = 0;
+            while next < pending.len() {
+                let formatter = &*self.printer.formatter;
+                let rows = next..pending.len();
+                next = context.fill_chunk(&mut self.chunk, formatter, batch, pending, rows);
+                print(self.printer, &mut self.chunk)?;
+            }
         }
-        let mut next = 0;
-        while next < pending.len() {
-            let (chunk, end) =
-                context.format_chunk(&*self.printer.formatter, batch, pending, next..pending.len());
-            print(self.printer, chunk)?;
-            next = end;
-        }
+        self.pending.clear();
         Ok(())
     }
 
@@ -277,9 +293,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
 /// The output and defects of one chunk of records.
 #[derive(Default)]
 struct Chunk {
-    /// An empty buffer for the first lines.
-    spare_buffer: String,
-    cache: LineCache,
+    text: String,
     parts: Vec<ChunkPart>,
     defects: Defects,
     shown_count: u64,
@@ -287,7 +301,8 @@ struct Chunk {
 }
 
 enum ChunkPart {
-    Lines(String),
+    /// A range of the text.
+    Lines(Range<usize>),
     /// A record folded into a count.
     Folded(Offset, Timestamp),
 }
@@ -301,22 +316,23 @@ struct FormatContext<'w, 'l> {
 
 impl<'l> FormatContext<'_, 'l> {
     /// Formats at least the first of `rows`, and returns where it stopped.
-    fn format_chunk(
+    fn fill_chunk(
         &self,
+        chunk: &mut Chunk,
         formatter: &dyn RecordFormatter,
         batch: &Batch<'l>,
         all: &[PendingRecord],
         rows: Range<usize>,
-    ) -> (Chunk, usize) {
+    ) -> usize {
         let pending = &all[rows.clone()];
-        let mut chunk = Chunk { spare_buffer: new_chunk_buffer(&rows), ..Chunk::default() };
+        let mut cache = LineCache::default();
         let (position, index) = pending.first().map(|(position, _)| *position).unwrap_or_default();
         let mut records = batch.records().resume_at(position, index);
         for (row, (_, transaction)) in rows.clone().zip(pending) {
             if let Some(ChunkPart::Lines(lines)) = chunk.parts.last()
                 && lines.len() >= CHUNK_BYTES
             {
-                return (chunk, row);
+                return row;
             }
             let Some(Ok(record)) = &records.next() else { break };
             let content = RecordContent::decode(batch, record);
@@ -336,26 +352,33 @@ impl<'l> FormatContext<'_, 'l> {
                 transaction,
             };
             if self.filter.matches(&context) {
-                chunk.add(&context, formatter);
+                chunk.add(&context, formatter, &mut cache);
             } else if self.filter.may_match_removal(&context) {
                 chunk.unknown_removal_count += 1;
             }
         }
-        (chunk, rows.end)
+        rows.end
     }
 }
 
 impl Chunk {
-    fn add(&mut self, context: &RecordContext<'_, '_>, formatter: &dyn RecordFormatter) {
+    fn add(
+        &mut self,
+        context: &RecordContext<'_, '_>,
+        formatter: &dyn RecordFormatter,
+        cache: &mut LineCache,
+    ) {
         self.shown_count += 1;
         if formatter.is_folded(context) {
             self.parts.push(ChunkPart::Folded(context.record.offset, context.record.timestamp));
-        } else if let Some(ChunkPart::Lines(lines)) = self.parts.last_mut() {
-            formatter.write_record(context, &mut self.cache, lines);
-        } else {
-            let mut lines = std::mem::take(&mut self.spare_buffer);
-            formatter.write_record(context, &mut self.cache, &mut lines);
-            self.parts.push(ChunkPart::Lines(lines));
+            return;
+        }
+
+        let start = self.text.len();
+        formatter.write_record(context, cache, &mut self.text);
+        match self.parts.last_mut() {
+            Some(ChunkPart::Lines(lines)) => lines.end = self.text.len(),
+            _ => self.parts.push(ChunkPart::Lines(start..self.text.len())),
         }
     }
 }
