@@ -294,6 +294,43 @@ fn single_pass_matches_separate_simulations() {
     }
 }
 
+/// Leaving out the healthy topics hides no harm, however close to healthy a topic is.
+#[test]
+fn search_for_harm_matches_full_simulation() {
+    let min_isr = |kind, name, value| config(kind, name, "min.insync.replicas", value);
+    let on_disks = |last| partition(T, 1, &[1, 3]).set("Directories", vec![D1, last]);
+    let fence = record("FenceBrokerRecord", 0).set("Id", 3).set("Epoch", 10i64);
+    for (more, is_harmful) in [
+        (vec![], false),
+        (vec![partition_change(0).set("Isr", vec![1, 2])], true),
+        (vec![partition(T, 1, &[2])], true),
+        (vec![partition(T, 1, &[1, 2])], true),
+        (vec![partition(T, 1, &[1, 1, 2])], true),
+        (vec![min_isr(2, "t", Some("3"))], true),
+        (vec![min_isr(2, "t", None), min_isr(4, "", Some("2"))], false),
+        (vec![min_isr(2, "t", None), min_isr(4, "2", Some("3"))], true),
+        (vec![min_isr(2, "t", Some("1")), partition(T, 1, &[1, 9])], true),
+        (vec![min_isr(2, "t", Some("1")), on_disks(Uuid([0x33; 16]))], false),
+        (vec![min_isr(2, "t", Some("1")), on_disks(Uuid([0x33; 16])), fence], true),
+        (vec![min_isr(2, "t", Some("1")), on_disks(Uuid::LOST)], true),
+    ] {
+        let state = small_cluster(&more);
+        let cluster = serving(&state);
+        let parts = ["1", "2", "3"].map(|id| resolve(&state, &[id]).unwrap());
+        let all_impacts = |outages: Vec<Outage<'_>>| Vec::from_iter(outages.iter().map(impacts));
+
+        let expected = all_impacts(Outage::simulate_each(&cluster, &parts));
+        assert_eq!(all_impacts(Outage::find_harm_of_each(&cluster, &parts)), expected, "{more:?}");
+        assert_eq!(expected.iter().any(|it| !it.is_empty()), is_harmful, "{more:?}");
+    }
+
+    // Two brokers are too many even for a healthy topic.
+    let state = small_cluster(&[]);
+    let both = [resolve(&state, &["1", "2"]).unwrap()];
+    let outages = Outage::find_harm_of_each(&serving(&state), &both);
+    assert_eq!(impacts(&outages[0]), [(0, Impact::UnderMinIsr)]);
+}
+
 #[test]
 fn unknown_component_is_error() {
     let state = state(&cluster());

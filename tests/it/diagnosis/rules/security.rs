@@ -2,6 +2,7 @@
 //! topic t, and denies bob writes to topics with the prefix `pay`.
 
 use super::Example;
+use crate::cli::{arg, kraftlens};
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::RecordBuilder;
@@ -258,4 +259,20 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![producer_ids(6000), producer_ids(8000)],
         },
     ]
+}
+
+/// The short text of `info` skips these notes, and every answer that depends on them has them.
+#[test]
+fn isolated_notes_are_found_where_they_count() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut records = cluster();
+    records.push(acl(id(1), ("t", 3), ("User:alice", "10.0.0.1"), READ, ALLOWS));
+    write(dir.path(), &records);
+    let run = |args: &[&str]| kraftlens([args, &[arg(dir.path())]].concat());
+
+    assert_eq!(run(&["info", "--fail-on", "warning"]).status, 0);
+    assert_eq!(run(&["info", "--fail-on", "info"]).status, 1);
+    for args in [&["info", "-v"][..], &["info", "-o", "json"], &["audit", "-v"]] {
+        assert!(run(args).out.contains("shadowed-acl"), "{args:?}");
+    }
 }
