@@ -41,6 +41,8 @@ fn scripts_on_samples(page: &str) -> Vec<&str> {
             scripts.extend(part.split('`').skip(1).step_by(2));
         } else if let Some(script) = part.strip_prefix("sh\n") {
             scripts.push(script);
+        } else if part.starts_with("console\n") && part.ends_with("$ echo $?\n2\n") {
+            // This example is meant to give status 2, which `doc_examples` checks.
         } else {
             let lines = part.lines().map(|line| line.trim_start_matches([' ', '$']));
             let commands = lines.filter(|line| line.starts_with("kraftlens "));
