@@ -44,11 +44,21 @@ impl<'a> AccessReview<'a> {
         image: &Image,
         filter: &'a AccessFilter,
     ) -> Self {
+        let mut rights = history.rights(filter);
+        rights.retain(|right| right.period.is_current());
+        Self::of_current_rights(history, image, filter, rights)
+    }
+
+    /// Like [`Self::of_state`], for a caller that has the current rights of `filter` already.
+    pub(crate) fn of_current_rights(
+        history: &'a AccessHistory,
+        image: &Image,
+        filter: &'a AccessFilter,
+        rights: Vec<Right<'a>>,
+    ) -> Self {
         let authorizer = &history.authorizer;
         let scope = &filter.scope;
         let unseen = authorizer.unseen_settings(filter);
-        let mut rights = history.rights(filter);
-        rights.retain(|right| right.period.is_current());
         let summary = summarize_rights(authorizer, &rights, filter, None, !unseen.is_empty());
         let mut review = Self::new(summary, rights, filter);
 

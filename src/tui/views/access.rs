@@ -13,8 +13,9 @@ use crate::answers::access::AccessReview;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, escape};
 use crate::history::is_short_lived_acl;
+use crate::image::Image;
 use crate::kafka::codes::AclResourceType;
-use crate::model::access::{AccessHistory, Reason, Right};
+use crate::model::access::{AccessFilter, AccessHistory, Reason, Right};
 use crate::model::nodes::EventTime;
 use crate::model::{Id, Kind};
 use crate::query::tree::Node;
@@ -38,7 +39,7 @@ type Rights<'a> = Vec<Right<'a>>;
 self_cell::self_cell!(
     /// The rights of a list, from which each row is built when it comes into view.
     struct ListedRights {
-        owner: Context,
+        owner: (Context, AccessFilter),
         #[covariant]
         dependent: Rights,
     }
@@ -55,12 +56,16 @@ impl RowBuilder for RightRows {
     }
 
     fn row(&self, index: usize) -> ListRow {
-        right_row(&self.listed.borrow_dependent()[index], &self.notes, self.listed.borrow_owner())
+        right_row(
+            &self.listed.borrow_dependent()[index],
+            &self.notes,
+            &self.listed.borrow_owner().0,
+        )
     }
 
     fn texts(&self, index: usize) -> Vec<String> {
         let right = &self.listed.borrow_dependent()[index];
-        let cells = right_cells(right, self.listed.borrow_owner());
+        let cells = right_cells(right, &self.listed.borrow_owner().0);
         let texts = cells.iter().map(String::as_str).chain([permission(right)]);
         texts.map(|text| escape(text).into_owned()).collect()
     }
@@ -95,14 +100,15 @@ fn load(
     progress: &TaskProgress,
 ) -> Option<Listing> {
     let filter = subject.map(Subject::access_filter).unwrap_or_default();
-    let history = access_history(ctx, progress)?;
-    let AccessReview { summary: verdict, caveats, .. } =
-        AccessReview::of_state(history, ctx.state.image(), &filter);
-    let notes = Vec::from_iter(caveats.into_iter().map(|caveat| caveat.summary));
-
-    // A review lists all rights for a moment, so these come after it.
-    let mut listed = ListedRights::try_new(ctx.without_tables_and_events(), |ctx| {
-        access_history(ctx, progress).map(|history| history.rights(&filter)).ok_or(())
+    let mut verdict = String::new();
+    let mut notes = Vec::new();
+    let owner = (ctx.without_tables_and_events(), filter);
+    let mut listed = ListedRights::try_new(owner, |(ctx, filter)| {
+        let history = access_history(ctx, progress).ok_or(())?;
+        let review = review_with_ended_rights(history, ctx.state.image(), filter);
+        verdict = review.summary;
+        notes.extend(review.caveats.into_iter().map(|caveat| caveat.summary));
+        Ok::<_, ()>(review.rights)
     })
     .ok()?;
 
@@ -137,6 +143,29 @@ fn load(
     }
 
     Some(Listing { rows: ListRows::on_demand(RightRows { listed, notes }), ..listing })
+}
+
+/// The review of the current rights, with those that have ended put back among them.
+fn review_with_ended_rights<'a>(
+    history: &'a AccessHistory,
+    image: &Image,
+    filter: &'a AccessFilter,
+) -> AccessReview<'a> {
+    let mut rights = history.rights(filter);
+    let mut places = sorted_by_key(0..rights.len(), |index| !rights[*index].period.is_current());
+    let ended = Vec::from_iter(rights.extract_if(.., |right| !right.period.is_current()));
+    let mut review = AccessReview::of_current_rights(history, image, filter, rights);
+
+    // A second list would take 200 bytes for each ACL, so each is swapped to its place.
+    review.rights.extend(ended);
+    for index in 0..places.len() {
+        while places[index] != index {
+            let place = places[index];
+            review.rights.swap(index, place);
+            places.swap(index, place);
+        }
+    }
+    review
 }
 
 /// None if canceled.
