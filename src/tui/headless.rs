@@ -1,5 +1,6 @@
 //! Drives the browser without a terminal, for benchmarks, random walks and fuzzing.
 
+use super::app::browser::Browser;
 use super::app::{Action, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::data::inputs::ReadOptions;
@@ -20,6 +21,7 @@ use ratatui::layout::Rect;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
+use std::time::Duration;
 use tui_input::Input;
 
 /// Characters that take other room than their bytes suggest.
@@ -57,6 +59,7 @@ pub(super) fn settings(executor: Executor) -> Settings {
         secrets: Secrets::Masked,
         may_reveal_secrets: true,
         executor,
+        diagnosis_delay: Duration::ZERO,
         read_option_args: Vec::new(),
         now: None,
         output_guard: None,
@@ -152,6 +155,12 @@ impl HeadlessApp {
         self
     }
 
+    /// Lets each moment be on the screen for this long before it is diagnosed, as in a terminal.
+    pub fn delay_verdicts(&mut self, delay: Duration) -> &mut Self {
+        self.model.settings.diagnosis_delay = delay;
+        self
+    }
+
     /// Changes the size of the screen.
     pub fn resize(&mut self, columns: u16, rows: u16) -> &mut Self {
         self.model.update(Action::Resize(columns, rows));
@@ -202,17 +211,16 @@ impl HeadlessApp {
         self.model.update(Action::TaskDone);
     }
 
-    /// After a move in time, waits until the new state is on the screen. Its verdict may follow.
+    /// After a move in time, waits until the new state is on the screen, and returns that. Its
+    /// verdict may follow.
     ///
     /// # Panics
     /// When a background task does.
-    pub fn wait_for_state(&mut self) -> &mut Self {
-        while self.model.browser.as_ref().is_some_and(|browser| {
-            browser.time_travel.travel_percent().is_some() || browser.held_contents.is_some()
-        }) {
+    pub fn wait_for_state(&mut self) -> String {
+        while self.model.browser.as_ref().is_some_and(Browser::is_loading_moment) {
             self.wait_for_task();
         }
-        self.press("")
+        self.press("").screen.backend().to_string()
     }
 
     /// Waits until all panels are filled in, and returns the screen.

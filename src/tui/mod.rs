@@ -77,6 +77,8 @@ pub(crate) enum BrowseError {
 const FIRST_FRAME_DELAY: Duration = Duration::from_millis(60);
 /// How long an answer is waited for before a frame without it is drawn: most work is done by then.
 const MAX_FRAME_DELAY: Duration = Duration::from_millis(8);
+/// A moment is diagnosed once no key has led away from it for this long. A held key repeats faster.
+const DIAGNOSIS_DELAY: Duration = Duration::from_millis(120);
 /// How often progress is drawn while there is some.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -103,6 +105,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         secrets: Secrets::Masked,
         may_reveal_secrets: options.allowed_secrets_mode == Secrets::Revealed,
         executor: Executor::from(sender.clone()),
+        diagnosis_delay: DIAGNOSIS_DELAY,
         read_option_args: options.read_option_args,
         output_guard: Some(options.output_guard),
         now: Some(Timestamp::now()),

@@ -11,6 +11,8 @@ use std::time::{Duration, Instant};
 
 /// A task that takes this long has probably freed many megabytes.
 const LARGE_TASK: Duration = Duration::from_millis(50);
+/// How soon a task that waits notices that it was canceled.
+const CANCELLATION_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// What tasks need from the event loop, whose events they do not know.
 pub(crate) trait EventLoop: std::fmt::Debug + Send + Sync {
@@ -90,6 +92,15 @@ impl TaskProgress {
     /// None if the task was canceled.
     pub(super) fn continue_unless_canceled(&self) -> Option<()> {
         self.advance(0).then_some(())
+    }
+
+    /// None if the task is canceled before then.
+    pub(super) fn sleep_until(&self, end: Instant) -> Option<()> {
+        while let Some(remaining) = end.checked_duration_since(Instant::now()) {
+            self.continue_unless_canceled()?;
+            std::thread::sleep(remaining.min(CANCELLATION_CHECK_INTERVAL));
+        }
+        self.continue_unless_canceled()
     }
 
     /// How much is done, in percent.

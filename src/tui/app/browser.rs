@@ -32,6 +32,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The room that details get before they are loaded.
 const MIN_DETAIL_LINES: usize = 4;
@@ -70,7 +71,7 @@ impl ScreenStack {
 pub(crate) struct Browser {
     pub(crate) ctx: Context,
     pub(crate) time_travel: TimeTravel,
-    pub(super) diagnosis_task: Option<Task<DiagnosisSummary>>,
+    pub(super) diagnosis_task: Option<Task<Arc<DiagnosisSummary>>>,
     pub(super) live: LiveUpdates,
     /// The diagnosis of the end of the log, kept while other moments are shown.
     end_of_log_diagnosis: Option<(Offset, Arc<DiagnosisSummary>)>,
@@ -104,7 +105,7 @@ pub(crate) struct Browser {
 
 impl Browser {
     pub(crate) fn new(ctx: Context, time_travel: TimeTravel) -> Self {
-        let mut browser = Self {
+        Self {
             visited_stacks: vec![ScreenStack::open(ScreenId::Overview, &ctx)],
             closed_stacks: Vec::new(),
             paths_read: ctx.input.paths.iter().cloned().collect(),
@@ -125,22 +126,19 @@ impl Browser {
             held_contents: None,
             cd_path: None,
             requested_log_copy: None,
-        };
-        browser.start_diagnosis();
-        browser
+        }
     }
 
-    /// Diagnoses the state, unless that is done.
-    fn start_diagnosis(&mut self) {
-        self.diagnosis_task = if self.ctx.diagnosis.is_none() {
-            self.ctx.spawn(DiagnosisSummary::diagnose)
-        } else {
-            None
-        };
-    }
-
-    pub(crate) fn is_diagnosing(&self) -> bool {
-        self.diagnosis_task.is_some()
+    /// Diagnoses the state once no move leads away from it, and collects the result.
+    fn update_diagnosis(&mut self) {
+        let is_missing = self.ctx.diagnosis.is_none() && self.diagnosis_task.is_none();
+        if is_missing && self.time_travel.travel_percent().is_none() {
+            self.diagnosis_task = self.ctx.spawn(DiagnosisSummary::get_or_diagnose);
+        }
+        if let Some(diagnosis) = take_if_finished(&mut self.diagnosis_task) {
+            self.ctx.diagnosis = Some(diagnosis);
+            self.ctx.results_revision += 1;
+        }
     }
 
     pub(crate) fn history_load_percent(&self) -> Option<usize> {
@@ -149,22 +147,28 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
+        self.is_loading_moment() || self.diagnosis_task.is_some()
+    }
+
+    /// Whether anything but the verdict does.
+    pub(crate) fn is_loading_moment(&self) -> bool {
         self.are_contents_loading()
             || self.time_travel.travel_percent().is_some()
-            || self.is_diagnosing()
             || self.history_task.is_some()
             || self.past_history_task.is_some()
     }
 
+    fn keep_diagnosis_of_end(&mut self) {
+        if self.ctx.log_position.is_end
+            && let Some(diagnosis) = &self.ctx.diagnosis
+        {
+            self.end_of_log_diagnosis = Some((self.ctx.log_position.offset, diagnosis.clone()));
+        }
+    }
+
     /// Switches to another state, keeping the position in each view.
     pub(crate) fn set_context(&mut self, ctx: Context) {
-        if self.ctx.log_position.is_end {
-            self.end_of_log_diagnosis = self
-                .ctx
-                .diagnosis
-                .clone()
-                .map(|diagnosis| (self.ctx.log_position.offset, diagnosis));
-        }
+        self.keep_diagnosis_of_end();
         if !Arc::ptr_eq(&ctx.input, &self.ctx.input) || ctx.secrets != self.ctx.secrets {
             self.history_task = None;
             self.end_of_log_diagnosis = None;
@@ -177,8 +181,8 @@ impl Browser {
         self.paths_read.extend(ctx.input.paths.iter().cloned());
         self.ctx = ctx;
         self.past_history_task = None;
+        self.diagnosis_task = None;
         self.detail = None;
-        self.start_diagnosis();
         self.reload_views();
     }
 
@@ -190,6 +194,10 @@ impl Browser {
     }
 
     pub(crate) fn travel(&mut self, to: Destination) {
+        // The diagnosis of the end is worth finishing: it is kept, and the move may be refused.
+        if !self.ctx.log_position.is_end {
+            self.diagnosis_task = None;
+        }
         self.time_travel.queue_move(to);
         self.start_queued_moves();
     }
@@ -218,10 +226,24 @@ impl Browser {
         });
     }
 
-    /// Whether a panel or the details wait for their contents.
+    /// Whether a panel or the details wait for their contents, apart from a verdict that is still
+    /// being made.
     fn are_contents_loading(&self) -> bool {
-        self.shown_views().any(|view| view.progress_percent().is_some())
-            || self.detail.as_ref().is_some_and(DetailPane::is_busy)
+        let is_loading = |view: &dyn View| {
+            let is_postponed = self.ctx.awaits_new_diagnosis() && view.awaits_verdict(&self.ctx);
+            view.progress_percent().is_some() && !is_postponed
+        };
+        self.shown_views().any(is_loading) || self.detail.as_ref().is_some_and(DetailPane::is_busy)
+    }
+
+    /// The header is about to name another moment, for which this verdict could be taken.
+    fn withdraw_verdict(&mut self, size: (u16, u16)) {
+        self.keep_diagnosis_of_end();
+        self.ctx.withdraw_diagnosis();
+        self.update_banner(size, None);
+        if self.active_view().awaits_verdict(&self.ctx) {
+            self.detail = None;
+        }
     }
 
     /// Keeps what is on the screen until the views have loaded the next state.
@@ -234,14 +256,23 @@ impl Browser {
     }
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
-    pub(crate) fn poll_time_travel(&mut self, size: (u16, u16)) -> Option<String> {
+    pub(crate) fn poll_time_travel(
+        &mut self,
+        size: (u16, u16),
+        diagnosis_delay: Duration,
+    ) -> Option<String> {
         let update = self.time_travel.take_update()?;
-        let message = self.apply_state_update(update, size);
+        let message = self.apply_state_update(update, size, diagnosis_delay);
         self.start_queued_moves();
         message
     }
 
-    fn apply_state_update(&mut self, update: StateUpdate, size: (u16, u16)) -> Option<String> {
+    fn apply_state_update(
+        &mut self,
+        update: StateUpdate,
+        size: (u16, u16),
+        diagnosis_delay: Duration,
+    ) -> Option<String> {
         match update {
             StateUpdate::NoOpsOnly(state, _) => {
                 self.ctx.state = state;
@@ -256,8 +287,12 @@ impl Browser {
                     self.history_task = None;
                     self.history_is_stale = false;
                 }
+                // A followed state arrives with its verdict.
+                if self.time_travel.following.is_none() {
+                    self.withdraw_verdict(size);
+                }
                 self.hold_contents(size);
-                self.set_context(self.ctx.at_moment(*loaded));
+                self.set_context(self.ctx.at_moment(*loaded, diagnosis_delay));
                 // The end of a running node's log is the present.
                 let is_paused = self.is_running() && self.time_travel.following.is_none();
                 if is_paused && self.ctx.log_position.is_end && !self.time_travel.has_queued_moves()
@@ -894,10 +929,7 @@ impl Browser {
     /// Collects background results, syncs the details with the selection, and fits the views to
     /// their panels.
     pub(crate) fn update(&mut self, size: (u16, u16), now: Option<Timestamp>) {
-        if let Some(diagnosis) = take_if_finished(&mut self.diagnosis_task) {
-            self.ctx.diagnosis = Some(Arc::new(diagnosis));
-            self.ctx.results_revision += 1;
-        }
+        self.update_diagnosis();
         self.update_present(now);
         // The verdict comes first, and only the screens that show events pay for them.
         let shows_events = matches!(self.main_screen_id(), ScreenId::Timeline | ScreenId::Outages)
@@ -917,18 +949,7 @@ impl Browser {
             self.ctx.results_revision += 1;
         }
         self.update_past_history();
-        let is_overview = self.shows_main_screen(ScreenId::Overview);
-        self.banner = banner::lines(
-            self.main_screen_id(),
-            is_overview,
-            &self.ctx,
-            self.liveness(now),
-            size.0.into(),
-        );
-        // A page begins with a verdict of its own.
-        if self.shows_page() {
-            self.banner.clear();
-        }
+        self.update_banner(size, now);
         // Rows and details that arrive change the layout.
         for _ in 0..4 {
             let layout = self.layout(size);
@@ -939,6 +960,27 @@ impl Browser {
         }
         if !self.are_contents_loading() {
             self.held_contents = None;
+        }
+    }
+
+    fn update_banner(&mut self, size: (u16, u16), now: Option<Timestamp>) {
+        let is_overview = self.shows_main_screen(ScreenId::Overview);
+        let previous_height = self.banner.len();
+        self.banner = banner::lines(
+            self.main_screen_id(),
+            is_overview,
+            &self.ctx,
+            self.liveness(now),
+            size.0.into(),
+        );
+
+        // A page begins with a verdict of its own.
+        if self.shows_page() {
+            self.banner.clear();
+        }
+        // The panels must not jump with each step.
+        if is_overview && self.ctx.awaits_new_diagnosis() {
+            self.banner.resize(previous_height.max(self.banner.len()), Line::default());
         }
     }
 

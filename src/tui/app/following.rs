@@ -5,6 +5,7 @@ use crate::base::ids::Timestamp;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::data::liveness::{Liveness, MAX_SILENCE_MS};
 use crate::tui::task::{Task, take_if_finished};
+use std::sync::Arc;
 
 /// How old the verdict of a node may get while nothing changes. It reads the node's files again.
 const MAX_VERDICT_AGE_MS: i64 = 60_000;
@@ -164,7 +165,9 @@ impl Browser {
         let is_due = is_silent != was_silent || now.millis_since(verdict_time) > max_age_ms;
         if is_due && self.diagnosis_task.is_none() && liveness != Some(Liveness::Behind) {
             self.live.last_check = Some((now, is_silent));
-            self.diagnosis_task = self.ctx.spawn(DiagnosisSummary::diagnose);
+            self.diagnosis_task = self
+                .ctx
+                .spawn(|ctx, progress| DiagnosisSummary::diagnose(ctx, progress).map(Arc::new));
         }
 
         if liveness == Some(Liveness::Live) {

@@ -332,7 +332,8 @@ impl Model {
             // While something is typed, what it is about stays, unless keys wait for the move.
             let is_typing = !matches!(self.mode, Mode::Panes | Mode::Help { .. });
             if (!is_typing || !self.type_ahead.is_empty())
-                && let Some(message) = browser.poll_time_travel(self.size)
+                && let Some(message) =
+                    browser.poll_time_travel(self.size, self.settings.diagnosis_delay)
             {
                 self.status_message = Some(message);
             }

@@ -1,6 +1,6 @@
 //! The current state, and what the views share.
 
-use super::diagnosis::DiagnosisSummary;
+use super::diagnosis::{DiagnosisSummary, PendingDiagnosis};
 use super::event_history::EventHistory;
 use super::inputs::{Inputs, ReadOptions};
 use super::liveness::Liveness;
@@ -23,6 +23,7 @@ use crate::tui::theme::Status;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 /// A state that was read, or that a move in time led to.
 #[derive(Clone, Debug)]
@@ -85,6 +86,8 @@ pub(crate) struct Settings {
     /// Whether a key may show secrets.
     pub(crate) may_reveal_secrets: bool,
     pub(crate) executor: Executor,
+    /// How long a moment is on the screen before it is diagnosed.
+    pub(crate) diagnosis_delay: Duration,
     /// The options that a command needs to read the files as the browser does.
     pub(crate) read_option_args: Vec<String>,
     /// The current time, if ages are shown.
@@ -102,8 +105,9 @@ pub(crate) struct Context {
     pub(crate) secrets: Secrets,
     /// The diagnosis, once it is ready.
     pub(crate) diagnosis: Option<Arc<DiagnosisSummary>>,
-    /// That of the moment that was shown before.
-    previous_diagnosis: Option<Arc<DiagnosisSummary>>,
+    pub(super) pending_diagnosis: Arc<PendingDiagnosis>,
+    /// Whether a moment before this one has had a diagnosis.
+    has_had_diagnosis: bool,
     /// The history of the whole log, once it is ready.
     pub(crate) event_history: Option<Arc<EventHistory>>,
     /// At an earlier moment, the history up to then, once it is ready.
@@ -158,7 +162,8 @@ impl Context {
             past_history: None,
             secrets: settings.secrets,
             diagnosis,
-            previous_diagnosis: None,
+            pending_diagnosis: Arc::new(PendingDiagnosis::after(Duration::ZERO)),
+            has_had_diagnosis: false,
             executor: settings.executor.clone(),
             log_position,
             step_changes,
@@ -173,7 +178,7 @@ impl Context {
     }
 
     /// Another moment of the same log.
-    pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
+    pub(crate) fn at_moment(&self, loaded: LoadedState, diagnosis_delay: Duration) -> Self {
         let LoadedState {
             state, log_position, step_changes, mark, diagnosis, event_history, ..
         } = loaded;
@@ -185,7 +190,8 @@ impl Context {
             step_changes,
             mark,
             diagnosis,
-            previous_diagnosis: self.diagnosis.clone().or_else(|| self.previous_diagnosis.clone()),
+            pending_diagnosis: Arc::new(PendingDiagnosis::after(diagnosis_delay)),
+            has_had_diagnosis: self.has_had_diagnosis || self.diagnosis.is_some(),
             event_history: event_history.or_else(|| self.event_history.clone()),
             past_history: None,
             tables: Arc::default(),
@@ -195,12 +201,14 @@ impl Context {
         }
     }
 
-    /// After a move in time, the old diagnosis until the new one is ready.
-    pub(crate) fn outdated_diagnosis(&self) -> Option<&DiagnosisSummary> {
-        if self.diagnosis.is_some() {
-            return None;
-        }
-        self.previous_diagnosis.as_deref()
+    /// Whether a move in time has taken the diagnosis away, and the next one is not ready.
+    pub(crate) fn awaits_new_diagnosis(&self) -> bool {
+        self.has_had_diagnosis && self.diagnosis.is_none()
+    }
+
+    /// For a state that stays on the screen while another moment loads.
+    pub(crate) fn withdraw_diagnosis(&mut self) {
+        self.has_had_diagnosis |= self.diagnosis.take().is_some();
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
@@ -216,7 +224,7 @@ impl Context {
 
     /// For a list that builds its rows later, and may outlive this moment.
     pub(crate) fn without_tables_and_events(&self) -> Self {
-        Self { previous_diagnosis: None, mark: None, ..self.with_secrets(self.secrets) }
+        Self { mark: None, ..self.with_secrets(self.secrets) }
     }
 
     /// Has the history read again, up to the NoOp records that have arrived since.

@@ -25,7 +25,8 @@ use crate::render::{
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 /// The most rows that one problem marks.
 const MAX_MARKED_SUBJECTS: usize = 10_000;
@@ -78,8 +79,21 @@ pub(crate) struct ProblemSummary {
     pub(crate) details: Page,
 }
 
+/// The one diagnosis of a moment, which the first task that needs it makes for all.
+pub(super) struct PendingDiagnosis {
+    earliest_start: Instant,
+    result: Mutex<Option<Arc<DiagnosisSummary>>>,
+}
+
+impl PendingDiagnosis {
+    /// A moment that is left within `delay` is never diagnosed.
+    pub(super) fn after(delay: Duration) -> Self {
+        Self { earliest_start: Instant::now() + delay, result: Mutex::default() }
+    }
+}
+
 impl DiagnosisSummary {
-    /// None if canceled.
+    /// Reads the files again at the end of the log. None if canceled.
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         if !ctx.knows(Needs::Health) {
             let outages = OpenOutages::find(&ctx.state, &ctx.input.server_properties, progress)?;
@@ -136,7 +150,18 @@ impl DiagnosisSummary {
 
     /// For a task that may have begun before the diagnosis was ready. None if canceled.
     pub(crate) fn get_or_diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Arc<Self>> {
-        ctx.diagnosis.clone().or_else(|| Self::diagnose(ctx, progress).map(Arc::new))
+        if ctx.diagnosis.is_some() {
+            return ctx.diagnosis.clone();
+        }
+
+        let pending = &ctx.pending_diagnosis;
+        progress.sleep_until(pending.earliest_start)?;
+        let mut result = pending.result.lock().unwrap_or_else(PoisonError::into_inner);
+        if result.is_none() {
+            progress.continue_unless_canceled()?;
+            *result = Self::diagnose(ctx, progress).map(Arc::new);
+        }
+        result.clone()
     }
 
     /// The problem with this index in [`Self::table_rows`].

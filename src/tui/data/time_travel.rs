@@ -14,6 +14,7 @@ use crate::image::{Progress as _, State, StepSize, Timeline, TimelinePoint};
 use crate::log::{AtomicWrite, Moment};
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -236,7 +237,7 @@ impl TimeTravel {
 /// A followed state arrives with its verdict, so that the screen does not flicker. None if
 /// canceled.
 fn add_diagnosis(loaded: &mut LoadedState, ctx: &Context, progress: &TaskProgress) -> Option<()> {
-    let next = ctx.at_moment(loaded.clone());
+    let next = ctx.at_moment(loaded.clone(), Duration::ZERO);
     loaded.diagnosis = Some(DiagnosisSummary::get_or_diagnose(&next, progress)?);
     Some(())
 }

@@ -96,13 +96,11 @@ impl Banner {
     }
 
     fn add_verdict(&mut self, ctx: &Context, liveness: Option<Liveness>) {
-        if let Some(outdated) = ctx.outdated_diagnosis() {
-            self.add(Status::Plain, &outdated.verdict, theme::DIM);
-            return;
-        }
         let Some(diagnosis) = &ctx.diagnosis else {
             self.add(Status::Plain, "Checking the cluster …", theme::DIM);
-            self.lines.push(Line::default());
+            if !ctx.awaits_new_diagnosis() {
+                self.lines.push(Line::default());
+            }
             return;
         };
         // An all-clear must not outlive the records that it is about.

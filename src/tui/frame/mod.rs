@@ -104,7 +104,9 @@ pub(super) fn draw_contents(browser: &Browser, layout: &Layout, buffer: &mut Buf
                 border.path = &detail.path;
             }
         }
-        border.legend = view.legend().to_owned();
+        if !view.awaits_verdict(&browser.ctx) {
+            view.legend().clone_into(&mut border.legend);
+        }
         // A low screen has no room for the topics, but their number belongs on every overview.
         if is_overview && index == BROKERS_PANEL && layout.panels[TOPICS_PANEL].is_empty() {
             let topics = &screen.panels[TOPICS_PANEL];
@@ -182,6 +184,10 @@ fn draw_copy_menu(menu: &CopyMenu, area: Rect, buffer: &mut Buffer) {
 
 /// What follows the name of a view: `: 3/50`, or its own summary, and its progress.
 fn describe_rows(view: &dyn View, is_overview: bool, ctx: &Context) -> String {
+    if view.awaits_verdict(ctx) {
+        return String::new();
+    }
+
     let own = view.summary(ctx);
     let mut summary = own.as_ref().map(|summary| format!(": {summary}")).unwrap_or_default();
 
@@ -242,7 +248,9 @@ fn draw_panel(view: &dyn View, border: &Border<'_>, browser: &Browser, canvas: C
     border.draw(focus == PaneFocus::Focused, area, buffer);
     let content = content_area(area);
     let list = view.list_cursor();
-    if let Some(filter) = view.filter()
+    if view.awaits_verdict(&browser.ctx) {
+        Grid::draw_empty("checking …", &mut Canvas { buffer, area: content, focus });
+    } else if let Some(filter) = view.filter()
         && !filter.is_empty()
         && view.is_loaded()
         && list.len() == 0

@@ -290,7 +290,7 @@ fn following_resumes_after_log_returns() {
 /// The tasks run one at a time, so every frame that a slow machine could draw is seen.
 #[test]
 fn screen_keeps_its_contents_while_a_step_loads() {
-    for tab in ["", "3", "4<Enter>", "5"] {
+    for tab in ["3", "4<Enter>", "5"] {
         let (mut model, tasks) = open_with_held_tasks(DEMO);
         keys(&mut model, tab);
         tasks.run_all(&mut model);
@@ -316,12 +316,17 @@ fn state_is_shown_before_its_verdict() {
     tasks.0.try_recv().unwrap()();
     model.update(Action::TaskDone);
 
+    // The panels are still those of the moment before, but its verdict is gone.
+    line_with(&model, &["Brokers: 2 of 3 up"]);
+    assert!(!text(&model).contains("has been down"), "{}", text(&model));
+
     // The diagnosis is started first, and here it takes the longest.
     let diagnose = tasks.0.try_recv().unwrap();
     tasks.run_all(&mut model);
     line_with(&model, &["● 2", "up"]);
-    line_with(&model, &["Problems: checking …"]);
-    line_with(&model, &["Broker 2 has been down"]);
+    line_with(&model, &["Checking the cluster …"]);
+    let screen = text(&model);
+    assert!(!screen.contains("has been down") && !screen.contains("o problems"), "{screen}");
 
     diagnose();
     model.update(Action::TaskDone);

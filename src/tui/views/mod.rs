@@ -459,6 +459,12 @@ pub(super) trait View {
         true
     }
 
+    /// Whether its rows come with the verdict, and are not yet those of this moment. It is then
+    /// not drawn.
+    fn awaits_verdict(&self, _: &Context) -> bool {
+        false
+    }
+
     /// The progress of its background task, in percent.
     fn progress_percent(&self) -> Option<usize> {
         None

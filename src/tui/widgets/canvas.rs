@@ -30,11 +30,6 @@ impl Canvas<'_> {
         self.area.height.into()
     }
 
-    /// Turns everything gray.
-    pub(crate) fn dim(&mut self) {
-        self.buffer.set_style(self.area, theme::DIM);
-    }
-
     /// Turns a whole line red.
     pub(crate) fn color_line_as_error(&mut self, line: usize) {
         let area = self.line_area(line);

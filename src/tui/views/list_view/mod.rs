@@ -242,6 +242,13 @@ impl Listing {
 /// whether the user asked for the rows that are usually hidden. None if canceled.
 type LoadFn = dyn Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync;
 
+/// A listing, and what it was requested for.
+struct KeptListing {
+    listing: Arc<Listing>,
+    revision: Option<usize>,
+    second: Option<i64>,
+}
+
 pub(super) struct ListView {
     title: String,
     load: Arc<LoadFn>,
@@ -250,6 +257,8 @@ pub(super) struct ListView {
     show_all: bool,
     listing: Arc<Listing>,
     task: Option<Task<Listing>>,
+    /// The rows that come back when the filter ends, which has loaded the hidden ones too.
+    before_filter: Option<KeptListing>,
     /// Whether the rows are those of another state, or not there yet.
     is_stale: bool,
     /// The revision of the context that the last task was started for; None if a new one is needed.
@@ -270,8 +279,10 @@ pub(super) struct ListView {
     problem_to_select: Option<usize>,
     /// Whether it would have no rows, if that can be told without loading them.
     is_empty: fn(&Context) -> bool,
-    /// Whether it keeps its old rows after a move in time, until the new verdict is there.
+    /// Whether it loads no rows after a move in time, until the new verdict is there.
     waits_for_verdict: bool,
+    /// Whether it still has the rows of the state before, for the selection and its height.
+    has_rows_of_other_state: bool,
     /// It has no rows while this is unknown.
     needs: Needs,
 }
@@ -336,6 +347,7 @@ impl ListView {
             show_all: false,
             listing: Arc::default(),
             task: None,
+            before_filter: None,
             is_stale: true,
             requested_revision: None,
             requested_second: None,
@@ -350,18 +362,53 @@ impl ListView {
             problem_to_select: None,
             is_empty: |_| false,
             waits_for_verdict: false,
+            has_rows_of_other_state: false,
             needs: Needs::Everything,
         }
     }
 
     fn is_waiting_for_verdict(&self, ctx: &Context) -> bool {
-        self.waits_for_verdict && ctx.outdated_diagnosis().is_some()
+        self.waits_for_verdict && ctx.awaits_new_diagnosis()
     }
 
     fn invalidate(&mut self) {
         self.is_stale = true;
         self.requested_revision = None;
         self.task = None;
+        self.before_filter = None;
+    }
+
+    fn show(&mut self, listing: Arc<Listing>) {
+        let subject = self.selected_first_cell();
+        let jumps_to_end =
+            listing.starts_at_end && (self.is_stale || self.list.cursor() + 1 >= self.list.len());
+        if let Some(columns) = &listing.columns {
+            self.grid.columns.clone_from(columns);
+        }
+        self.listing = listing;
+        self.is_stale = false;
+        self.has_rows_of_other_state = false;
+        self.grid.reset_widths();
+
+        self.apply_filter(subject);
+        if jumps_to_end {
+            self.list.select(usize::MAX);
+        }
+        if let Some(index) = self.problem_to_select.take() {
+            self.select_problem(index);
+        }
+    }
+
+    /// `None` while other rows are being loaded.
+    fn current_rows(&self) -> Option<KeptListing> {
+        if self.is_stale || self.task.is_some() {
+            return None;
+        }
+        Some(KeptListing {
+            listing: Arc::clone(&self.listing),
+            revision: self.requested_revision,
+            second: self.requested_second,
+        })
     }
 
     fn row_at_line(&self, line: usize) -> Option<&ListRow> {
@@ -451,10 +498,6 @@ impl View for ListView {
     }
 
     fn summary(&self, ctx: &Context) -> Option<TitleSummary> {
-        if self.is_waiting_for_verdict(ctx) {
-            return Some(TitleSummary::Text("checking …".to_owned()));
-        }
-
         if self.is_stale {
             return None;
         }
@@ -576,22 +619,7 @@ impl View for ListView {
             };
         }
         if let Some(listing) = take_if_finished(&mut self.task) {
-            let subject = self.selected_first_cell();
-            let jumps_to_end = listing.starts_at_end
-                && (self.is_stale || self.list.cursor() + 1 >= self.list.len());
-            if let Some(columns) = &listing.columns {
-                self.grid.columns.clone_from(columns);
-            }
-            self.listing = Arc::new(listing);
-            self.is_stale = false;
-            self.grid.reset_widths();
-            self.apply_filter(subject);
-            if jumps_to_end {
-                self.list.select(usize::MAX);
-            }
-            if let Some(index) = self.problem_to_select.take() {
-                self.select_problem(index);
-            }
+            self.show(Arc::new(listing));
         }
         self.fit_to_height(height);
     }
@@ -629,14 +657,10 @@ impl View for ListView {
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         if !self.matching_rows.is_empty() {
             self.grid.draw(self.rows_from_top(), &self.list, canvas);
-        } else if self.is_stale && !self.waits_for_verdict {
+        } else if self.is_stale {
             Grid::draw_empty("reading …", canvas);
         } else {
             Grid::draw_empty(&escape(ctx.empty_message(&self.listing.empty_message)), canvas);
-        }
-
-        if self.is_stale && self.waits_for_verdict {
-            canvas.dim();
         }
     }
 
@@ -651,6 +675,10 @@ impl View for ListView {
 
     fn is_loaded(&self) -> bool {
         !self.is_stale
+    }
+
+    fn awaits_verdict(&self, ctx: &Context) -> bool {
+        self.waits_for_verdict && (self.has_rows_of_other_state || ctx.awaits_new_diagnosis())
     }
 
     fn progress_percent(&self) -> Option<usize> {
@@ -673,10 +701,20 @@ impl View for ListView {
         let hides_rows = !self.show_all && self.own_commands().contains(&Command::ToggleShowAll);
         // Rows that are loaded without a filter may come without their texts.
         let needs_texts = was_empty && (self.task.is_some() || self.listing.rows.lacks_texts());
+        let mut restored = None;
         if was_empty != self.matcher.is_empty() && (hides_rows || needs_texts) {
+            let kept = if was_empty && hides_rows { self.current_rows() } else { None };
+            restored = self.before_filter.take();
             self.invalidate();
+            self.before_filter = kept;
         }
         self.apply_filter(self.selected_first_cell());
+
+        if let Some(KeptListing { listing, revision, second }) = restored {
+            self.requested_revision = revision;
+            self.requested_second = second;
+            self.show(listing);
+        }
     }
 
     fn sort_columns_and_current(&self) -> (Vec<String>, usize) {
@@ -701,6 +739,7 @@ impl View for ListView {
 
     fn on_state_changed(&mut self, _: &Context) {
         self.invalidate();
+        self.has_rows_of_other_state = true;
         if let Some(listing) = Arc::get_mut(&mut self.listing) {
             let first = self.list.cursor().saturating_sub(MAX_KEPT_ROWS / 2);
             let visible = self.matching_rows.iter().skip(first).take(MAX_KEPT_ROWS);

@@ -233,6 +233,10 @@ impl View for ListOrTable {
         self.shown().is_loaded()
     }
 
+    fn awaits_verdict(&self, ctx: &Context) -> bool {
+        self.shown().awaits_verdict(ctx)
+    }
+
     fn progress_percent(&self) -> Option<usize> {
         self.shown().progress_percent()
     }

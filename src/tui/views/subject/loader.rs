@@ -64,7 +64,8 @@ impl PageLoader {
             }
 
             let mut diagnosis = ctx.diagnosis.clone();
-            if is_final && matches!(subject, Subject::Broker(_)) {
+            // After a move in time, the page comes first, and again with the verdict.
+            if is_final && matches!(subject, Subject::Broker(_)) && !ctx.awaits_new_diagnosis() {
                 diagnosis = DiagnosisSummary::get_or_diagnose(ctx, progress);
             }
             // Simulating a stop is slow, so it waits for the second step.

@@ -16,9 +16,14 @@ use std::sync::Arc;
 
 pub(crate) fn open(broker: i32) -> Box<dyn View> {
     let columns = vec![Column::name("partition"), Column::text("effect").with_status_color()];
-    ListView::open(&format!("Without broker {broker}"), columns, &[], move |ctx, _, progress| {
-        Some(load(broker, ctx, progress)?.with_command_line(&format!("whatif {broker}")))
-    })
+    ListView::open_with_verdict(
+        &format!("Without broker {broker}"),
+        columns,
+        &[],
+        move |ctx, _, progress| {
+            Some(load(broker, ctx, progress)?.with_command_line(&format!("whatif {broker}")))
+        },
+    )
     .needing(Needs::Health)
 }
 

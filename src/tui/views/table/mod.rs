@@ -473,6 +473,10 @@ impl View for TableView {
         }
     }
 
+    fn awaits_verdict(&self, ctx: &Context) -> bool {
+        self.kind == Kind::Problem && ctx.awaits_new_diagnosis()
+    }
+
     fn progress_percent(&self) -> Option<usize> {
         self.task.as_ref().map(Task::percent)
     }
