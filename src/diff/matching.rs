@@ -1,7 +1,7 @@
 //! Pairs up the corresponding objects of two states.
 
 use crate::base::ids::Uuid;
-use crate::image::{ConfigResource, Image, KRAFT_VERSION, Topic};
+use crate::image::{ConfigResource, Image, KRAFT_VERSION, Partition, Topic};
 use crate::kafka::codes::{ConfigResourceType, ZkMigrationState};
 use crate::model::{
     Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, have_identical_record,
@@ -327,14 +327,20 @@ impl<'a> ImagePair<'a> {
         let mut partitions = old.partitions().iter().zip(new.partitions());
         Arc::ptr_eq(old, new)
             || (old.partitions().len() == new.partitions().len()
-                && partitions.all(|(a, b)| {
-                    a.id() == b.id()
-                        && self.have_identical_record(
-                            ObjectData::Partition(None, a),
-                            ObjectData::Partition(None, b),
-                        )
-                })
+                && partitions.all(|(a, b)| a.id() == b.id() && self.is_unchanged_partition(a, b))
                 && is_same())
+    }
+
+    fn is_unchanged_partition(self, old: &'a Partition, new: &'a Partition) -> bool {
+        let data = |partition| ObjectData::Partition(None, partition);
+        if self.have_identical_record(data(old), data(new)) {
+            return true;
+        }
+
+        // An unknown field holds a placeholder.
+        self.before.unknowns().is_none()
+            && self.after.unknowns().is_none()
+            && self.before.partition_view(old).has_same_state_as(&self.after.partition_view(new))
     }
 
     /// Names that now resolve to a different topic, although neither topic was added or removed.

@@ -33,7 +33,9 @@ pub(crate) use batch::outline::{has_outlined_abort, read_outline};
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
-pub(crate) use batch::scan_cache::SharedBlock;
+pub(crate) use batch::scan_cache::{
+    BatchItem, BatchItems, ChangeRun, PartitionChange, SharedBlock,
+};
 pub(crate) use batch::table::secret_changes::{SecretChange, may_hide_change};
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;

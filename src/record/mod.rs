@@ -157,6 +157,68 @@ pub fn read_changed_partition(value: &[u8]) -> Option<(Uuid, i32)> {
     Some((Uuid(*rest.first_chunk()?), i32::from_be_bytes(*partition)))
 }
 
+/// What decoding a PartitionChangeRecord has shown. Nearly all of them set only the ISR and the
+/// leader, and those are not decoded again.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ChangeSummary {
+    IsrAndLeader { sets_isr: bool, leader: i32 },
+    Other,
+}
+
+impl ChangeSummary {
+    /// After the frame, the partition, the topic ID, the number of tags, and a tag and its size.
+    const ISR_POSITION: usize = 3 + 4 + 16 + 1 + 2;
+
+    /// `record` is what `value` decodes to.
+    #[inline(always)]
+    pub(crate) fn new(value: &[u8], record: &PartitionChangeRecord<'_>) -> Self {
+        let isr = record.isr.value();
+        let is_typical = record.replicas.value().is_none()
+            && record.removing_replicas.value().is_none()
+            && record.adding_replicas.value().is_none()
+            && record.leader_recovery_state.present().is_none()
+            && record.directories.value().is_none()
+            && record.eligible_leader_replicas.value().is_none()
+            && record.last_known_elr.value().is_none()
+            && record.leader_epoch.present().is_none()
+            && (isr.is_none() || isr == Self::read_isr(value));
+        if !is_typical {
+            return Self::Other;
+        }
+        Self::IsrAndLeader { sets_isr: isr.is_some(), leader: record.leader.value() }
+    }
+
+    /// A record with the same effect as `value`.
+    #[inline(always)]
+    pub(crate) fn record(self, value: &[u8]) -> Option<PartitionChangeRecord<'_>> {
+        let Self::IsrAndLeader { sets_isr, leader } = self else {
+            return read_partition_change_fast(value).map(|(_, record)| record);
+        };
+        let (topic_id, partition_id) = read_changed_partition(value)?;
+        Some(PartitionChangeRecord {
+            partition_id,
+            topic_id,
+            isr: Field::Present(if sets_isr { Self::read_isr(value) } else { None }),
+            leader: Field::Present(leader),
+            replicas: Field::Default(None),
+            removing_replicas: Field::Default(None),
+            adding_replicas: Field::Default(None),
+            leader_recovery_state: Field::Default(-1),
+            directories: Field::Default(None),
+            eligible_leader_replicas: Field::Default(None),
+            last_known_elr: Field::Default(None),
+            leader_epoch: Field::Default(-1),
+            unknown_tags: tags::UnknownTags::default(),
+        })
+    }
+
+    #[inline(always)]
+    fn read_isr(value: &[u8]) -> Option<Array<'_, i32>> {
+        let mut cursor = Cursor::new(value.get(Self::ISR_POSITION..)?);
+        Array::read(&mut cursor, 0, &mut ()).ok()
+    }
+}
+
 /// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or
 /// adding (3). Later fields are not read. Returns `None` for any other value.
 #[inline]

@@ -76,7 +76,7 @@ fn check_batch(batch: &Batch<'_>, defects: &mut Defects) {
     if !is_replayed(batch) {
         batch.check_frames(defects);
     }
-    for record in batch.records().filter_map(Result::ok) {
+    for record in batch.records_beside_changes().filter_map(Result::ok) {
         if batch.header.is_control() {
             check_control_record(batch, &record, defects);
         } else {
@@ -106,14 +106,14 @@ fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defec
     let parsed = record::read_with_spans(value, &mut strings);
     match &parsed {
         Ok(parsed) => {
-            let name = type_name(parsed.frame.api_key);
+            let name = || type_name(parsed.frame.api_key);
             if parsed.unknown_tag_count > 0 && !is_reported {
                 let location = batch.record_location(record);
-                defects.push(unknown_tags_defect(location, name, parsed.unknown_tag_count));
+                defects.push(unknown_tags_defect(location, name(), parsed.unknown_tag_count));
             }
             if batch.in_snapshot() && !belongs_in_snapshot(parsed.frame.api_key) {
                 let message =
-                    format!("the snapshot contains a {name}, which Kafka never writes there");
+                    format!("the snapshot contains a {}, which Kafka never writes there", name());
                 defects
                     .push(misplaced(batch, record, &message).identified_by(parsed.frame.api_key));
             }

@@ -3,8 +3,8 @@
 use super::LogSpan;
 use crate::base::ids::Timestamp;
 use crate::image::TypeTally;
-use crate::log::{Batch, Record};
-use crate::record::UserScramCredentialRecord;
+use crate::log::{Batch, BatchItem, Record};
+use crate::record::{PartitionChangeRecord, UserScramCredentialRecord};
 use std::collections::BTreeMap;
 
 /// The type of a record.
@@ -74,44 +74,58 @@ pub(super) fn empty_buckets(LogSpan { from, to, .. }: LogSpan) -> (Vec<TimeBucke
     )
 }
 
-/// Divides a batch's size on disk among its record types.
-pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> {
+/// The records of a batch by type, each type with its share of the batch's size on disk.
+pub(super) type Shares = [(RecordType, TypeTally)];
+
+/// Replaces `shares` with those of this batch, and calls `visit` for its records, except perhaps
+/// for credentials and partition changes.
+pub(super) fn tally_batch(
+    batch: &Batch<'_>,
+    shares: &mut Vec<(RecordType, TypeTally)>,
+    mut visit: impl FnMut(&Record<'_>),
+) {
+    shares.clear();
     if batch.has_only_credentials() {
         let records = batch.header.record_count.unsigned_abs().into();
         let tally = TypeTally { records, bytes: batch.header.length.into() };
-        return BTreeMap::from([(RecordType::Metadata(UserScramCredentialRecord::API_KEY), tally)]);
+        return shares.push((RecordType::Metadata(UserScramCredentialRecord::API_KEY), tally));
     }
 
-    let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
-    for record in batch.records().map_while(Result::ok) {
-        types
-            .entry(RecordType::from_record(batch, &record))
-            .or_default()
-            .add_record(record.length.into());
+    for item in batch.items().map_while(Result::ok) {
+        let (kind, tally) = match item {
+            BatchItem::Changes(run) => (
+                RecordType::Metadata(PartitionChangeRecord::API_KEY),
+                TypeTally { records: run.count(), bytes: run.byte_count },
+            ),
+            BatchItem::Record(record) => {
+                visit(&record);
+                let tally = TypeTally { records: 1, bytes: record.length.into() };
+                (RecordType::from_record(batch, &record), tally)
+            }
+        };
+        match shares.binary_search_by_key(&kind, |(kind, _)| *kind) {
+            Ok(index) => shares[index].1.merge(tally),
+            Err(index) => shares.insert(index, (kind, tally)),
+        }
     }
-    if types.is_empty() {
-        types.insert(RecordType::Unknown, TypeTally::default());
+    if shares.is_empty() {
+        shares.push((RecordType::Unknown, TypeTally::default()));
     }
     let on_disk = u128::from(batch.header.length);
-    let total = u128::from(TypeTally::sum_of(&types).bytes);
+    let total = shares.iter().map(|(_, tally)| u128::from(tally.bytes)).sum::<u128>();
     let mut seen = 0;
     let mut assigned = 0;
-    for tally in types.values_mut() {
+    for (_, tally) in shares {
         seen += u128::from(tally.bytes);
         // Use cumulative shares so that no bytes are lost to rounding.
         let up_to = (on_disk * seen).checked_div(total).unwrap_or(on_disk) as u64;
         tally.bytes = up_to - assigned;
         assigned = up_to;
     }
-    types
 }
 
 /// Adds a batch and the idle ones that were folded into it, each to the bucket of its time.
-pub(super) fn add_to_buckets(
-    buckets: &mut [TimeBucket],
-    batch: &Batch<'_>,
-    shares: &BTreeMap<RecordType, TypeTally>,
-) {
+pub(super) fn add_to_buckets(buckets: &mut [TimeBucket], batch: &Batch<'_>, shares: &Shares) {
     let begun = buckets.partition_point(|bucket| bucket.start <= batch.header.max_timestamp);
     let mut remaining = batch.idle_count_before().saturating_add(1);
     for bucket in buckets[..begun].iter_mut().rev() {
@@ -132,7 +146,7 @@ pub(super) fn add_to_buckets(
 /// Adds the shares of `count` equal batches to the totals.
 pub(super) fn add_tallies(
     total: &mut BTreeMap<RecordType, TypeTally>,
-    shares: &BTreeMap<RecordType, TypeTally>,
+    shares: &Shares,
     count: u64,
 ) {
     for (kind, share) in shares {

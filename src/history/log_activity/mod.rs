@@ -15,7 +15,7 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::DAY_MS;
 use crate::image::TypeTally;
-use crate::log::{Batch, FileKind, Log};
+use crate::log::{Batch, FileKind, Log, Record};
 use crate::record::{self, ControlRecord, NoOpRecord};
 use buckets::{add_tallies, add_to_buckets, empty_buckets, tally_batch};
 use registrations::RegistrationCollector;
@@ -105,6 +105,22 @@ pub struct LeaderElection {
     pub active_until: Option<Timestamp>,
 }
 
+impl LeaderElection {
+    /// `None` for any other control record.
+    fn read(batch: &Batch<'_>, record: &Record<'_>) -> Option<Self> {
+        let key = record.key.unwrap_or_default();
+        let control = record::read_control(key, record.value.unwrap_or_default());
+        let Ok(ControlRecord::LeaderChange(change)) = control else { return None };
+        Some(Self {
+            epoch: batch.header.epoch,
+            leader: NodeId(change.leader_id),
+            offset: record.offset,
+            time: record.timestamp,
+            active_until: None,
+        })
+    }
+}
+
 /// A snapshot of the directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -142,6 +158,7 @@ impl LogActivity {
         let mut collector = RegistrationCollector::default();
         let mut stall_detector = StallDetector::default();
         let mut before: Option<(Offset, Timestamp)> = None;
+        let mut shares = Vec::new();
         for batch in valid_batches() {
             let header = &batch.header;
             let last = header.last_offset();
@@ -159,10 +176,16 @@ impl LogActivity {
             before = Some((last, latest));
             let count = batch.idle_count_before().saturating_add(1);
             activity.batch_count += count;
-            let shares = tally_batch(&batch);
+            activity.note_active_controller(&batch);
+            tally_batch(&batch, &mut shares, |record| {
+                if header.is_control() {
+                    activity.elections.extend(LeaderElection::read(&batch, record));
+                } else {
+                    collector.add(&batch, record);
+                }
+            });
             add_tallies(&mut activity.tallies_by_type, &shares, count);
             add_to_buckets(&mut activity.buckets, &batch, &shares);
-            activity.collect_node_records(&batch, &mut collector);
             stall_detector.add(&batch);
         }
         let elapsed_ms = span.map_or(0, |span| span.to.millis_since(span.from));
@@ -181,36 +204,12 @@ impl LogActivity {
         activity
     }
 
-    /// Collects the elections and registrations in a batch.
-    fn collect_node_records(&mut self, batch: &Batch<'_>, collector: &mut RegistrationCollector) {
+    fn note_active_controller(&mut self, batch: &Batch<'_>) {
         let header = &batch.header;
         if let Some(election) =
             self.elections.last_mut().filter(|e| e.epoch == header.epoch && !header.is_control())
         {
             election.active_until = Some(header.max_timestamp);
-        }
-        if batch.has_only_credentials() {
-            return;
-        }
-
-        for record in batch.records().map_while(Result::ok) {
-            if header.is_control() {
-                let read = record::read_control(
-                    record.key.unwrap_or_default(),
-                    record.value.unwrap_or_default(),
-                );
-                if let Ok(ControlRecord::LeaderChange(change)) = read {
-                    self.elections.push(LeaderElection {
-                        epoch: header.epoch,
-                        leader: NodeId(change.leader_id),
-                        offset: record.offset,
-                        time: record.timestamp,
-                        active_until: None,
-                    });
-                }
-            } else {
-                collector.add(batch, &record);
-            }
         }
     }
 

@@ -12,7 +12,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::image::{DecodedRecord, Image};
 use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::kafka::levels;
-use crate::log::{Batch, Log};
+use crate::log::{Batch, BatchItem, ChangeRun, Log};
 use crate::record::{
     BrokerRegistrationChangeRecord, FenceBrokerRecord, Frame, MetadataRecord, NoOpRecord,
     PartitionChangeRecord, RegisterBrokerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
@@ -558,8 +558,16 @@ fn broker_events(
     if batch.header.is_control() {
         return events;
     }
-    let records = batch.records().map_while(Result::ok);
-    for record in records.take_while(|record| batch.log.is_within_cutoff(record.offset)) {
+    for item in batch.items().map_while(Result::ok) {
+        let record = match item {
+            BatchItem::Changes(run) if include_elections => {
+                events.extend(elections_in(run, batch.log));
+                continue;
+            }
+            BatchItem::Changes(_) => continue,
+            BatchItem::Record(record) if batch.log.is_within_cutoff(record.offset) => record,
+            BatchItem::Record(_) => break,
+        };
         let Some(api_key) = record.api_key() else { continue };
         *has_seen_no_op |= api_key == NoOpRecord::API_KEY;
         let is_wanted = include_elections && api_key == PartitionChangeRecord::API_KEY;
@@ -591,4 +599,12 @@ fn broker_events(
         }
     }
     events
+}
+
+fn elections_in(run: ChangeRun<'_>, log: &Log) -> impl Iterator<Item = (Offset, BrokerEvent)> {
+    let offsets = (0..).map(move |n| run.first_offset.plus(n));
+    run.changes().zip(offsets).filter_map(move |(change, offset)| {
+        let is_election = log.is_within_cutoff(offset) && change.record()?.leader.value() >= 0;
+        is_election.then_some((offset, E::PartitionElection))
+    })
 }

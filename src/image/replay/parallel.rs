@@ -6,7 +6,7 @@ use super::tally::TypeTally;
 use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
-use crate::log::{Batch, Log, Record, RecordError, Records};
+use crate::log::{Batch, BatchItems, Log, PartitionChange, Record, RecordError, Records};
 use crate::record::{self, Frame, NoOpRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 use crate::source::heap;
@@ -20,7 +20,7 @@ pub(crate) enum ReplayItem<'a> {
     /// With the idle batches that were folded into it.
     BatchStart(Batch<'a>),
     /// Records that are ready to apply without further checks.
-    RecordRun(RecordRun),
+    RecordRun(RecordRun<'a>),
     /// All records of a batch that has only credentials. Most of them need not be decoded.
     Credentials,
     /// Any other record.
@@ -31,21 +31,20 @@ pub(crate) enum ReplayItem<'a> {
 
 /// Consecutive records of one type and version, decoded and checked.
 #[derive(Debug)]
-pub(crate) struct RecordRun {
+pub(crate) struct RecordRun<'a> {
     pub(crate) version: i16,
     pub(crate) first_record: RecordRef,
     /// The offset of the last one.
     pub(crate) last_offset: Offset,
     pub(crate) tally: TypeTally,
-    pub(crate) records: RunRecords,
+    pub(crate) records: RunRecords<'a>,
 }
 
 #[derive(Debug)]
-pub(crate) enum RunRecords {
+pub(crate) enum RunRecords<'a> {
     /// PartitionRecords of one topic in ascending id order, with their counts by state.
     Partitions(Uuid, Vec<Partition>, PartitionCounts),
-    /// PartitionChangeRecords, each with its topic and partition.
-    PartitionChanges(Vec<(Uuid, i32, RecordRef)>),
+    PartitionChanges(Vec<PartitionChange<'a>>),
 }
 
 /// The target size of a unit of work in bytes, counting both input and decoded items. A chunk
@@ -57,29 +56,30 @@ const MAX_CHUNKS_AHEAD: usize = 2;
 /// provides. A smaller input gets no huge pages.
 const INPUT_BYTES_PER_HEAP_BLOCK: u64 = 64 << 20;
 
-/// Passes every item in `batches` to `consume`, in order. With `groups_partition_changes`,
-/// partition changes come in runs.
+/// Whole batches for one thread.
+#[derive(Debug)]
+struct Chunk {
+    batches: Range<usize>,
+    /// The size of those that are decoded, before decompression.
+    size_in_file: u64,
+}
+
+/// Passes every item in `batches` to `consume`, in order. Partition changes come in runs.
 pub(crate) fn read<'a>(
     log: &'a Log,
     batches: Range<usize>,
-    groups_partition_changes: bool,
     consume: &mut impl FnMut(ReplayItem<'a>),
 ) {
     match split_chunks(log, batches.clone(), CHUNK_BYTES).as_slice() {
-        [] | [_] => read_sequential(log, batches, groups_partition_changes, consume),
-        chunks => read_chunks(log, chunks, groups_partition_changes, consume),
+        [] | [_] => read_sequential(log, batches, true, consume),
+        chunks => read_chunks(log, chunks, consume),
     }
 }
 
-fn read_chunks<'a>(
-    log: &'a Log,
-    chunks: &[Range<usize>],
-    groups_partition_changes: bool,
-    consume: &mut impl FnMut(ReplayItem<'a>),
-) {
+fn read_chunks<'a>(log: &'a Log, chunks: &[Chunk], consume: &mut impl FnMut(ReplayItem<'a>)) {
     let threads =
         std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
-    let total_bytes: u64 = chunks.iter().map(|chunk| size_in_file(log, chunk)).sum();
+    let total_bytes: u64 = chunks.iter().map(|chunk| chunk.size_in_file).sum();
     let is_large = total_bytes > INPUT_BYTES_PER_HEAP_BLOCK;
     if is_large {
         heap::prepare_heap();
@@ -89,7 +89,7 @@ fn read_chunks<'a>(
         // Chunks are assigned to threads round-robin.
         let begin = |first: usize| {
             let (send, receive) = mpsc::sync_channel(MAX_CHUNKS_AHEAD);
-            let assigned_chunks = chunks.iter().skip(first).step_by(threads).cloned();
+            let assigned_chunks = chunks.iter().skip(first).step_by(threads);
             let work = move || {
                 let mut prepared_bytes: u64 = 0;
                 for chunk in assigned_chunks {
@@ -97,12 +97,10 @@ fn read_chunks<'a>(
                         heap::prepare_heap();
                         prepared_bytes = INPUT_BYTES_PER_HEAP_BLOCK;
                     }
-                    prepared_bytes = prepared_bytes.saturating_sub(size_in_file(log, &chunk));
+                    prepared_bytes = prepared_bytes.saturating_sub(chunk.size_in_file);
 
                     let mut items = Vec::new();
-                    read_sequential(log, chunk, groups_partition_changes, &mut |item| {
-                        items.push(item)
-                    });
+                    read_sequential(log, chunk.batches.clone(), true, &mut |item| items.push(item));
                     if send.send(items).is_err() {
                         return;
                     }
@@ -116,23 +114,18 @@ fn read_chunks<'a>(
         for (chunk, from) in chunks.iter().zip(received.iter().cycle()) {
             match from.recv() {
                 Ok(items) => items.into_iter().for_each(&mut *consume),
-                Err(_) => read_sequential(log, chunk.clone(), groups_partition_changes, consume),
+                Err(_) => read_sequential(log, chunk.batches.clone(), true, consume),
             }
         }
     });
 }
 
-/// The size in bytes of those of these batches that are decoded, before decompression.
-fn size_in_file(log: &Log, batches: &Range<usize>) -> u64 {
-    let batches = log.folded_batches_in(batches.clone());
-    batches.map(|batch| u64::from(batch.header.length)).sum()
-}
-
 /// Splits batches into chunks of at least `min_bytes` bytes. The last chunk may be smaller.
-fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<usize>> {
+fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Chunk> {
     let mut chunks = Vec::new();
     let mut start = batches.start;
     let mut size = 0u64;
+    let mut size_in_file = 0;
     for batch in log.folded_batches_in(batches.clone()) {
         let header = &batch.header;
         // Tiny batches take many times their size once decoded.
@@ -142,20 +135,23 @@ fn split_chunks(log: &Log, batches: Range<usize>, min_bytes: u64) -> Vec<Range<u
             .saturating_add(1);
         let decoded = items.saturating_mul(size_of::<ReplayItem<'_>>() as u64);
         size = size.saturating_add(header.length.into()).saturating_add(decoded);
+        size_in_file += u64::from(header.length);
         if size >= min_bytes {
             let end = batch.index + 1;
-            chunks.push(start..end);
+            chunks.push(Chunk { batches: start..end, size_in_file });
             start = end;
             size = 0;
+            size_in_file = 0;
         }
     }
     if start < batches.end {
-        chunks.push(start..batches.end);
+        chunks.push(Chunk { batches: start..batches.end, size_in_file });
     }
     chunks
 }
 
-/// Like `read`, but only on the calling thread.
+/// Like `read`, but only on the calling thread. Without `groups_partition_changes`, each of those
+/// comes as a record.
 pub(crate) fn read_sequential<'a>(
     log: &'a Log,
     batches: Range<usize>,
@@ -177,7 +173,7 @@ pub(crate) fn read_without_partitions<'a>(
 ) {
     for batch in log.folded_batches_in(batches).filter(Batch::may_be_applied) {
         let mut has_started = false;
-        for record in batch.records().map_while(Result::ok) {
+        for record in batch.records_beside_changes().map_while(Result::ok) {
             let is_routine = matches!(
                 record.api_key(),
                 Some(
@@ -215,20 +211,27 @@ pub(super) fn read_batch<'a>(
         return;
     }
 
-    let mut records = batch.records();
+    let mut items = batch.items();
+    let takes_decoded_runs = groups_partition_changes
+        && batch.header.base_offset >= batch.log.first_applied_offset()
+        && batch.log.is_within_cutoff(batch.header.last_offset());
     // Topics in a cluster often have the same number of partitions.
     let mut expected_partitions = 0;
     loop {
+        if takes_decoded_runs && let Some(run) = RecordRun::take_decoded(&mut items) {
+            consume(ReplayItem::RecordRun(run));
+            continue;
+        }
         if let Some(run) = RecordRun::read(
             &batch,
-            &mut records,
+            &mut items.records,
             groups_partition_changes,
             &mut expected_partitions,
         ) {
             consume(ReplayItem::RecordRun(run));
             continue;
         }
-        match records.next() {
+        match items.records.next() {
             None => return,
             Some(Ok(record))
                 if !batch.in_snapshot() && !batch.log.is_within_cutoff(record.offset) => {}
@@ -240,11 +243,24 @@ pub(super) fn read_batch<'a>(
     }
 }
 
-impl RecordRun {
+impl<'a> RecordRun<'a> {
+    fn take_decoded(items: &mut BatchItems<'a>) -> Option<Self> {
+        let run = items.next_run()?;
+        let mut changes = Vec::with_capacity(run.count() as usize);
+        changes.extend(run.changes());
+        Some(Self {
+            version: run.version,
+            first_record: changes.first()?.handle,
+            last_offset: run.first_offset.plus(run.count() as i64 - 1),
+            tally: TypeTally { records: run.count(), bytes: run.byte_count },
+            records: RunRecords::PartitionChanges(changes),
+        })
+    }
+
     /// Reads consecutive records for as long as they form a run.
     fn read(
         batch: &Batch<'_>,
-        records: &mut Records<'_>,
+        records: &mut Records<'a>,
         groups_partition_changes: bool,
         expected_partitions: &mut usize,
     ) -> Option<Self> {
@@ -292,11 +308,10 @@ impl RecordRun {
                 let mut all = Vec::new();
                 while let Some(record) = records.peek_fast()
                     && applies(record.offset)
-                    && let Some((record_version, read)) =
-                        record::read_partition_change_fast(record.value.unwrap_or_default())
+                    && let Some((record_version, change)) = PartitionChange::read(&record)
                     && record_version == version
                 {
-                    all.push((read.topic_id, read.partition_id, record.reference));
+                    all.push(change);
                     last_offset = record.offset;
                     tally.add_record(record.length.into());
                     records.skip_record(&record);
@@ -326,11 +341,11 @@ mod tests {
         let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots");
         let node = samples.join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
         let log = Log::open(&node, &LogOptions::default()).unwrap();
-        let items = |chunks: &[Range<usize>]| {
+        let items = |chunks: &[Chunk]| {
             let mut items = Vec::new();
             // The ends of a chunk decide which batches of an idle run are folded.
             let mut is_in_idle_run = false;
-            read_chunks(&log, chunks, true, &mut |item| match item {
+            read_chunks(&log, chunks, &mut |item| match item {
                 ReplayItem::BatchStart(batch) => {
                     is_in_idle_run = batch.run_indexes().len() > 1;
                     for batch in batch.folded().chain([batch]) {
@@ -345,6 +360,6 @@ mod tests {
         let all = 0..log.batch_count();
         let single = split_chunks(&log, all.clone(), 1);
         assert!(single.len() > 10, "{single:?}");
-        assert_eq!(items(&single), items(&[all]));
+        assert_eq!(items(&single), items(&split_chunks(&log, all, u64::MAX)));
     }
 }

@@ -11,13 +11,13 @@ use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
 use crate::image::rewind::Base;
-use crate::image::{Image, Provenance, RecordResolver};
+use crate::image::{Image, Provenance};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::log::{Batch, HEADER_SIZE, IDLE_RECORD_SIZE, Record, RecordErrorKind};
+use crate::log::{Batch, HEADER_SIZE, IDLE_RECORD_SIZE, PartitionChange, Record, RecordErrorKind};
 use crate::record::{
-    self, ControlRecord, FeatureLevelRecord, MetadataRecord, NoOpRecord, PartitionChangeRecord,
-    PartitionRecord, UserScramCredentialRecord,
+    self, ControlRecord, FeatureLevelRecord, Frame, MetadataRecord, NoOpRecord, ParsedRecord,
+    PartitionChangeRecord, PartitionRecord, UserScramCredentialRecord,
 };
 use crate::source::RecordRef;
 use std::ops::Range;
@@ -63,8 +63,9 @@ impl<'a> ReplayContext<'a> {
         match events {
             // Decoding ahead costs memory, while this observer itself may need very little.
             EventFilter::All => parallel::read_sequential(log, batches, false, &mut consume),
-            EventFilter::BulkNewPartitions => parallel::read(log, batches, false, &mut consume),
-            EventFilter::SkipRoutineChanges => parallel::read(log, batches, true, &mut consume),
+            EventFilter::BulkNewPartitions | EventFilter::SkipRoutineChanges => {
+                parallel::read(log, batches, &mut consume)
+            }
             EventFilter::NoPartitions => {
                 parallel::read_without_partitions(log, batches, &mut consume)
             }
@@ -187,7 +188,7 @@ impl<'a> ReplayContext<'a> {
         self.result.record_defects.push(defect);
     }
 
-    fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun, replay: &mut ImageBuilder) {
+    fn read_run(&mut self, batch: &Batch<'_>, run: RecordRun<'_>, replay: &mut ImageBuilder) {
         let RecordRun { version, first_record, last_offset, tally, records } = run;
         match records {
             RunRecords::PartitionChanges(changes) => {
@@ -198,7 +199,11 @@ impl<'a> ReplayContext<'a> {
                     replay,
                 );
                 self.tally(batch).add(false, PartitionChangeRecord::API_KEY, tally);
-                self.read_partition_changes(changes, replay);
+                if self.observer.event_filter() == EventFilter::SkipRoutineChanges {
+                    self.defer_partition_changes(changes, replay);
+                } else {
+                    changes.iter().for_each(|change| self.read_partition_change(change, replay));
+                }
             }
             RunRecords::Partitions(topic, mut partitions, counts) => {
                 self.check_record_version(first_record, PartitionRecord::API_KEY, version, replay);
@@ -222,22 +227,38 @@ impl<'a> ReplayContext<'a> {
     }
 
     /// Applies the changes of watched or partly known partitions at once, and defers the others.
-    fn read_partition_changes(
+    fn defer_partition_changes(
         &mut self,
-        mut changes: Vec<(Uuid, i32, RecordRef)>,
+        mut changes: Vec<PartitionChange<'_>>,
         replay: &mut ImageBuilder,
     ) {
         let unknowns = replay.image().unknowns();
-        let is_watched = |&mut (topic, number, _): &mut (Uuid, i32, RecordRef)| {
-            self.observer.watches_topic(topic)
-                || unknowns.is_some_and(|it| it.concerns_partition(topic, number))
+        let is_watched = |change: &mut PartitionChange<'_>| {
+            record::read_changed_partition(change.value).is_some_and(|(topic, number)| {
+                self.observer.watches_topic(topic)
+                    || unknowns.is_some_and(|it| it.concerns_partition(topic, number))
+            })
         };
         let watched: Vec<_> = changes.extract_if(.., is_watched).collect();
-        replay.defer_partition_changes(changes, self);
+        replay.defer_partition_changes(&changes, self);
 
-        for (.., handle) in watched {
-            if let Some(record) = RecordResolver::from_log(self.log).read(handle) {
-                replay.apply_log_record(handle, &record, self);
+        for change in watched {
+            if let Some(record) = change.record() {
+                let record = MetadataRecord::PartitionChange(record);
+                replay.apply_log_record(change.handle, &record, self);
+            }
+        }
+    }
+
+    fn read_partition_change(&mut self, change: &PartitionChange<'_>, replay: &mut ImageBuilder) {
+        self.observer.on_record();
+        let Some(record) = change.record() else { return };
+        let Ok(frame) = Frame::parse(change.value) else { return };
+        if self.accepts_partition(record.topic_id, record.partition_id, replay) {
+            let record = MetadataRecord::PartitionChange(record);
+            let parsed = ParsedRecord { frame, record, unknown_tag_count: 0 };
+            if (self.result.record_filter)(&parsed) {
+                replay.apply_log_record(change.handle, &parsed.record, self);
             }
         }
     }

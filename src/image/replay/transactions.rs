@@ -15,7 +15,7 @@ use crate::image::state_machine::topics::DeferredPartitionChange;
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Image, Observer, PartialChange, Provenance};
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::log::{Log, Record};
+use crate::log::{Log, PartitionChange, Record};
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -221,25 +221,21 @@ impl ImageBuilder {
     /// Queues partition changes so that [`Self::flush_deferred`] can apply them grouped by topic.
     pub(crate) fn defer_partition_changes(
         &mut self,
-        changes: Vec<(Uuid, i32, RecordRef)>,
+        changes: &[PartitionChange<'_>],
         context: &mut ReplayContext<'_>,
     ) {
-        /// The queue limit, in entries of 24 bytes.
+        /// The queue limit, in entries of 32 bytes.
         const MAX_DEFERRED: usize = 1 << 17;
-        if let Some((.., first)) = changes.first() {
-            self.report_records_after_abort(*first, context);
+        if let Some(first) = changes.first() {
+            self.report_records_after_abort(first.handle, context);
         }
         if let Some(open) = &mut self.open_transaction {
-            return open.pending_records.extend(changes.into_iter().map(|(.., handle)| handle));
+            return open.pending_records.extend(changes.iter().map(|change| change.handle));
         }
-        for (topic, partition, handle) in changes {
-            let change = self.image.topics.new_deferred_change(
-                self.deferred_changes.len(),
-                topic,
-                partition,
-                handle,
-            );
-            self.deferred_changes.push(change);
+        for change in changes {
+            let queue_index = self.deferred_changes.len();
+            self.deferred_changes
+                .extend(self.image.topics.new_deferred_change(queue_index, change));
         }
         if self.deferred_changes.len() >= MAX_DEFERRED {
             self.flush_deferred(context);

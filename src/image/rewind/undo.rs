@@ -16,7 +16,7 @@ use crate::image::{
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER, ZkMigrationState, leader_recovery};
 use crate::kafka::configs::survives_kafka_replay;
 use crate::kafka::levels;
-use crate::log::{Batch, Log, Record, Rewind};
+use crate::log::{Batch, BatchItem, Log, PartitionChange, Record, Rewind};
 use crate::record::masks::is_mask;
 use crate::record::{
     self, ControlRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, Text, TopicRecord,
@@ -52,6 +52,7 @@ pub(super) fn undo_records_before_snapshot(log: &Log) -> Option<Rewind> {
 
     let log = &Arc::new(log.with_cutoff(Some(snapshot_end.plus(-1))));
     let mut undo = Undo::from_snapshot(log)?;
+    log.decode_partition_changes_before(snapshot_end);
     match undo.undo_batches(log.segment_batch_indexes().start, &last) {
         Ok(()) => {}
         Err(Obstacle::Contradiction) => return None,
@@ -182,18 +183,18 @@ impl<'a> Undo<'a> {
     /// Goes back from `last` to the batch with the index `first`, or to a gap or damage.
     fn undo_batches(&mut self, first: usize, last: &Batch<'_>) -> Undone {
         let mut end = self.log.first_applied_offset();
-        let mut records = Vec::new();
+        let mut items = Vec::new();
         for batch in self.log.folded_batches_in(first..last.index + 1).rev() {
             if !batch.is_trusted() || !batch.may_be_applied() || batch.header.next_offset() != end {
                 break;
             }
             end = batch.first_covered_offset();
 
-            records.clear();
-            for record in batch.records() {
-                records.push(record.map_err(|_| Obstacle::Opaque)?);
+            items.clear();
+            for item in batch.items() {
+                items.push(item.map_err(|_| Obstacle::Opaque)?);
             }
-            self.undo_batch(&batch, &records)?;
+            self.undo_batch(&batch, &items)?;
             if self.transaction.is_none() {
                 self.first_batch = Some(batch);
             }
@@ -202,15 +203,23 @@ impl<'a> Undo<'a> {
         if self.transaction.is_some() { Err(Obstacle::Opaque) } else { Ok(()) }
     }
 
-    fn undo_batch(&mut self, batch: &Batch<'a>, records: &[Record<'a>]) -> Undone {
-        if batch.header.is_control() {
-            return records.iter().rev().try_for_each(|record| self.undo_control_record(record));
-        }
-
+    fn undo_batch(&mut self, batch: &Batch<'a>, items: &[BatchItem<'a>]) -> Undone {
         // Kafka 3.3 writes the configs of a new topic before its TopicRecord. So creations are
         // undone last, unless the batch also deletes a topic, whose name may be the same.
         let mut creations = Vec::new();
-        for record in records.iter().rev() {
+        for item in items.iter().rev() {
+            let record = match item {
+                BatchItem::Changes(run) => {
+                    self.undo_partition_changes(run.changes())?;
+                    continue;
+                }
+                BatchItem::Record(record) if batch.header.is_control() => {
+                    self.undo_control_record(record)?;
+                    continue;
+                }
+                BatchItem::Record(record) => record,
+            };
+
             let sets_credential = record.api_key() == Some(UserScramCredentialRecord::API_KEY)
                 && self.transaction != Some(TransactionOutcome::Aborted);
             if sets_credential && self.repeated_credentials.extend_run(self.log, record) {
@@ -228,7 +237,7 @@ impl<'a> Undo<'a> {
             }
             match parsed {
                 MetadataRecord::Topic(topic) => creations.push(*topic),
-                _ => self.undo_record(record.reference, parsed, records.len() == 1)?,
+                _ => self.undo_record(record.reference, parsed, items.len() == 1)?,
             }
             if sets_credential {
                 self.repeated_credentials.begin_run(record);
@@ -464,6 +473,18 @@ impl<'a> Undo<'a> {
 
         let [created, later] = [&created, &later].map(|it| self.image.partition_view(it));
         require(differing_fields(&created, &later).without(unknown).is_empty())
+    }
+
+    fn undo_partition_changes(
+        &mut self,
+        changes: impl DoubleEndedIterator<Item = PartitionChange<'a>>,
+    ) -> Undone {
+        if self.transaction == Some(TransactionOutcome::Aborted) {
+            return Ok(());
+        }
+        changes.rev().try_for_each(|change| {
+            self.undo_partition_change(change.handle, &change.record().ok_or(Obstacle::Opaque)?)
+        })
     }
 
     fn undo_partition_change(

@@ -599,6 +599,17 @@ impl<'a> PartitionView<'a> {
         }
     }
 
+    /// Whether all fields are equal, whichever records have set them.
+    pub(crate) fn has_same_state_as(&self, other: &Self) -> bool {
+        let numbers =
+            |it: &Partition| (it.leader, it.leader_epoch, it.partition_epoch, it.is_recovering());
+        let lists =
+            |it: &Self| [it.replicas, it.isr, it.removing, it.adding, it.elr, it.last_known_elr];
+        numbers(self.partition) == numbers(other.partition)
+            && lists(self) == lists(other)
+            && self.directories.iter().eq(other.directories.iter())
+    }
+
     fn read_lists_separately(partition: &'a Partition, records: RecordResolver<'a>) -> Self {
         let list = |list| read_list(partition, list, records);
         let replicas = list(BrokerList::Replicas);
@@ -750,10 +761,14 @@ fn decode_list<'a>(
         BrokerList::Adding => Some(3),
         BrokerList::Elr | BrokerList::LastKnownElr => None,
     };
-    let value = list_index.and_then(|list_index| Some((records.value(handle)?, list_index)));
-    let first =
-        value.and_then(|(value, list_index)| record::read_partition_broker_list(value, list_index));
-    first.unwrap_or_else(|| match &records.read(handle) {
+    let value = records.value(handle).unwrap_or_default();
+    if let Some(brokers) = list_index.and_then(|n| record::read_partition_broker_list(value, n)) {
+        return brokers;
+    }
+    if let Some((_, change)) = record::read_partition_change_fast(value) {
+        return broker_lists::list_set_by_change(&change, list).unwrap_or_default();
+    }
+    match &records.read(handle) {
         Some(MetadataRecord::Partition(record)) => match list {
             BrokerList::Replicas => record.replicas,
             BrokerList::Isr => record.isr,
@@ -767,7 +782,7 @@ fn decode_list<'a>(
         }
         // A ClearElrRecord.
         _ => Array::EMPTY,
-    })
+    }
 }
 
 #[cfg(test)]

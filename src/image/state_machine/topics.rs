@@ -10,9 +10,10 @@ use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
 use crate::kafka::{MAX_TOPIC_NAME_LEN, codes::MirrorState};
+use crate::log::PartitionChange;
 use crate::record::{
-    self, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord, RemoveTopicRecord,
-    TopicRecord,
+    self, ChangeSummary, ClearElrRecord, MirrorTopicStateChangeRecord, PartitionChangeRecord,
+    RemoveTopicRecord, TopicRecord,
 };
 use crate::source::RecordRef;
 use rayon::prelude::*;
@@ -130,6 +131,7 @@ pub(crate) struct DeferredPartitionChange {
     /// The position in the queue.
     queue_index: u32,
     handle: RecordRef,
+    summary: ChangeSummary,
 }
 
 /// The result of a deferred change that was refused, or is not routine.
@@ -470,16 +472,16 @@ impl Topics {
     pub(crate) fn new_deferred_change(
         &self,
         queue_index: usize,
-        topic: Uuid,
-        partition: i32,
-        handle: RecordRef,
-    ) -> DeferredPartitionChange {
-        DeferredPartitionChange {
+        change: &PartitionChange<'_>,
+    ) -> Option<DeferredPartitionChange> {
+        let (topic, partition) = record::read_changed_partition(change.value)?;
+        Some(DeferredPartitionChange {
             topic_slot: self.by_id.get(&topic).copied().unwrap_or(Slot::MAX),
             partition,
             queue_index: queue_index as u32,
-            handle,
-        }
+            handle: change.handle,
+            summary: change.summary,
+        })
     }
 
     /// Applies changes grouped by topic, preserving their order within each topic. Applying them
@@ -620,10 +622,8 @@ fn apply_to_slots(
         let slot =
             changes.first().and_then(|change| (change.topic_slot as usize).checked_sub(first_slot));
         let mut topic = slot.and_then(|slot| slots.get_mut(slot)?.as_mut()).map(Arc::make_mut);
-        for &DeferredPartitionChange { queue_index, handle, .. } in changes {
-            let Some((_, record)) =
-                record::read_partition_change_fast(records.value(handle).unwrap_or_default())
-            else {
+        for &DeferredPartitionChange { queue_index, handle, summary, .. } in changes {
+            let Some(record) = summary.record(records.value(handle).unwrap_or_default()) else {
                 continue;
             };
             let applied =

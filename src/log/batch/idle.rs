@@ -4,8 +4,9 @@
 //! and then keeps a single entry for a whole run; see [`BatchEntry`](super::entry::BatchEntry).
 // Kafka: QuorumController.registerWriteNoOpRecord (KIP-835).
 
-use super::header::CRC_START;
 use crate::base::bytes::crc32c;
+use std::array;
+use std::sync::LazyLock;
 
 /// The size of an idle batch in bytes: a header and one NoOpRecord.
 pub(crate) const IDLE_BATCH_SIZE: usize = 72;
@@ -35,6 +36,37 @@ const AFTER_TIMESTAMPS: [u8; 29] = [
     0,
 ];
 
+/// The checksums of idle batches, of which only the time varies. A CRC is linear, so each byte of
+/// the time contributes to it independently, and eight lookups replace a pass over 51 bytes.
+struct IdleChecksums {
+    at_time_zero: u32,
+    by_position_and_byte: [[u32; 256]; 8],
+}
+
+static CHECKSUMS: LazyLock<IdleChecksums> = LazyLock::new(|| {
+    let crc = |time: [u8; 8]| {
+        crc32c(&[&ATTRIBUTES_AND_DELTA[..], &time, &time, &AFTER_TIMESTAMPS].concat())
+    };
+    let at_time_zero = crc([0; 8]);
+    let contribution = |position: usize, byte: usize| {
+        crc(array::from_fn(|n| if n == position { byte as u8 } else { 0 })) ^ at_time_zero
+    };
+    let by_position_and_byte =
+        array::from_fn(|position| array::from_fn(|byte| contribution(position, byte)));
+    IdleChecksums { at_time_zero, by_position_and_byte }
+});
+
+impl IdleChecksums {
+    #[inline]
+    fn at(&self, time: &[u8; 8]) -> u32 {
+        let mut crc = self.at_time_zero;
+        for (by_byte, byte) in self.by_position_and_byte.iter().zip(time) {
+            crc ^= by_byte.get(usize::from(*byte)).unwrap_or(&0);
+        }
+        crc
+    }
+}
+
 /// The fields in which idle batches differ.
 #[derive(Clone, Copy)]
 struct IdleBatch {
@@ -61,7 +93,7 @@ impl IdleBatch {
             && *attributes_and_delta == ATTRIBUTES_AND_DELTA
             && base_timestamp == max_timestamp
             && *rest == AFTER_TIMESTAMPS;
-        if !is_idle || u32::from_be_bytes(*crc) != crc32c(bytes.get(CRC_START..)?) {
+        if !is_idle || u32::from_be_bytes(*crc) != CHECKSUMS.at(max_timestamp) {
             return None;
         }
 

@@ -3,6 +3,7 @@
 //! Most of a log is older than its snapshot, and is only counted and checked. What that shows about
 //! a block of shared batches is kept with the block, for every log that has it.
 
+use super::change_table::ChangeTable;
 use crate::base::ids::{Offset, Position};
 use crate::log::batch::entry::{Batch, BatchEntry};
 use crate::log::batch::header::HEADER_SIZE;
@@ -21,6 +22,7 @@ pub(super) struct BlockFacts {
     record_counts: OnceLock<Option<Box<[RecordCount]>>>,
     has_masked_secrets: OnceLock<bool>,
     has_sound_records: OnceLock<bool>,
+    pub(super) partition_changes: OnceLock<ChangeTable>,
 }
 
 impl BlockFacts {
@@ -115,6 +117,26 @@ impl Log {
             blocks.extend(all.filter_map(|(bytes, facts)| self.block_at(file, bytes, facts)));
         }
         blocks
+    }
+
+    /// Decodes the partition changes before this exclusive offset, for [`Batch::items`]. If they
+    /// are too many, the oldest are left out.
+    pub(crate) fn decode_partition_changes_before(&self, end: Offset) {
+        /// Enough for half a million changes, or for a million in large batches.
+        const MAX_BYTES: usize = 12 << 20;
+        if !self.uses_only_builtin_schemas() {
+            return;
+        }
+
+        let mut byte_count = 0usize;
+        for block in self.shared_blocks_before(end).iter().rev() {
+            let table =
+                block.facts.partition_changes.get_or_init(|| ChangeTable::new(block.batches()));
+            byte_count = byte_count.saturating_add(table.byte_count());
+            if byte_count > MAX_BYTES {
+                return;
+            }
+        }
     }
 
     /// All its blocks.

@@ -6,10 +6,12 @@
 //! with the known ones, once, and only the bytes that none of them has are decoded.
 
 mod blocks;
+mod change_table;
 mod shared_range;
 mod shared_scan;
 
 pub(crate) use blocks::SharedBlock;
+pub(crate) use change_table::{BatchItem, BatchItems, ChangeRun, PartitionChange};
 pub(crate) use shared_range::SharedRange;
 
 use super::header::{BatchHeader, parse_offset_size_magic};

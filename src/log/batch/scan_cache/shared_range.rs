@@ -5,6 +5,7 @@ use crate::base::ids::{Offset, Position};
 use crate::log::batch::entry::{Batch, BatchEntry, slice_or_empty};
 use crate::log::batch::header::BatchHeader;
 use crate::log::batch::idle::IDLE_BATCH_SIZE;
+use crate::log::batch::table::partition_point;
 use crate::source::BufferId;
 use std::ops::Range;
 use std::sync::Arc;
@@ -209,6 +210,17 @@ impl<'a> Batch<'a> {
         let byte_count = byte_count.min(other_byte_count);
         let count = self.count_applicable(byte_count).min(other.count_applicable(byte_count));
         self.log.batch(self.index.saturating_add(count.checked_sub(1)?))
+    }
+
+    /// What is known about the block that it is in.
+    pub(super) fn block_facts(&self) -> Option<&'a BlockFacts> {
+        let (range, _) = self.rest_of_shared_range()?;
+        let has_begun = |block: usize| {
+            let first = range.decoded.get(block.saturating_mul(ENTRIES_PER_BLOCK));
+            first.is_some_and(|first| first.base_offset <= self.header.base_offset)
+        };
+        let block = partition_point(0..range.blocks.len(), has_begun).checked_sub(1)?;
+        range.blocks.get(block)?.as_ref()
     }
 
     /// The range that it is in, and how many bytes that has from here on.

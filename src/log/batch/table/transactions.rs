@@ -213,6 +213,6 @@ fn last_marker(batch: &Batch<'_>) -> Option<i16> {
     if batch.header.is_control() || !batch.may_be_applied() || batch.has_only_credentials() {
         return None;
     }
-    let types = batch.records().flatten().filter_map(|record| record.api_key());
+    let types = batch.records_beside_changes().flatten().filter_map(|record| record.api_key());
     types.filter(|key| *key == BeginTransactionRecord::API_KEY || END_TYPES.contains(key)).last()
 }
