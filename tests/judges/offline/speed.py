@@ -4,6 +4,9 @@ Each result is a ratio of two measurements of the same run. The measurements go 
 A missed goal is reported, but only a crash fails the run: times depend on what else is running.
 
   shape      at size 1
+  week       36 brokers and 300 topics, with CI jobs, slow followers, a rolling restart and a crash
+  isr        28,000 ISR changes in 11,000 batches
+  partitions 200,000 partitions in 10,000 topics
   nodes      3 controllers and 30 brokers with 1,800 partition directories, and 17 hours of log
   archives   their metadata as tar.gz, tar.zst and zip, and a bundle of each node
   operator   the same log, in which up to 300 credentials are set again every two minutes
@@ -16,7 +19,8 @@ A missed goal is reported, but only a crash fails the run: times depend on what 
   brokers    30 brokers with configs and 1,000 topics, in a rolling restart
   serverlog  a server log of 30 MB that ends in a fatal error
 
-It needs Linux, prlimit, setsid, tar, gzip, zstd and zip. Size 10 writes about 6 GB.
+Another seed gives other names and sizes. It needs Linux, prlimit, setsid, tar, gzip, zstd and zip.
+Size 10 writes about 6 GB.
 """
 
 import argparse
@@ -28,10 +32,11 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from itertools import product
 from pathlib import Path
 from statistics import median
 
-from judges.offline.timing.cluster import FIRST_OFFSET, METADATA, topic_name
+from judges.offline.timing.cluster import FIRST_OFFSET, METADATA
 from judges.offline.timing.measure import Cost, measure_browser, measure_command, measure_prompt
 from judges.offline.timing.rows import WIDE, all_rows
 from judges.offline.timing.shapes import Inputs
@@ -58,7 +63,10 @@ CHANGE_QUERIES = [
 
 # The rows whose costs are also printed as they are.
 EXAMPLES = [
-    ("nodes", "info KEPT", "a week on one node"),
+    ("week", "info KEPT", "a week of 36 brokers and 3,000 topics"),
+    ("week", "history KEPT", ""),
+    ("week", "cat KEPT broker:17", ""),
+    ("nodes", "info KEPT", "a quiet week on one node"),
     ("nodes", "history KEPT", ""),
     ("operator", "history KEPT", "the same under an operator"),
     ("nodes", "info LOGS", "33 nodes with that week"),
@@ -118,8 +126,8 @@ class Bench:
             "NEW": snapshots[-1].relative_to(directory),
             "MIDDLE": (FIRST_OFFSET + int(snapshots[-1].name[:20])) // 2,
             "CONFIGS": "--server-properties configs",
-            "TOPIC": f"topic:{topic_name(7)}",
-            "NEIGHBOR": f"topic:{topic_name(17)}",
+            "TOPIC": f"topic:{self.inputs.topic(7)}",
+            "NEIGHBOR": f"topic:{self.inputs.topic(17)}",
             "USER": "User:app-7",
         }
         return re.sub(r"\b[A-Z]{3,}\b", lambda word: str(names.get(word[0], word[0])), command)
@@ -150,6 +158,39 @@ class Bench:
         best = min((measure_command(words, directory) for _ in range(3)), key=lambda it: it.cpu)
         self.report(self.inputs.size, shape, f"{program} {path}", best)
         return best.cpu
+
+
+def passes(bench: Bench) -> Iterator[Result]:
+    unit = "CPU time, in `cksum`s"
+    for work, goal, shapes, commands in [
+        ("the state of a week", 7, ["week"], ["info KEPT", "audit KEPT"]),
+        ("a page of that week", 9, ["week"], ["cat KEPT TOPIC", "cat KEPT broker:17"]),
+        ("its records as Kafka prints them", 28, ["week"], ["records KEPT -o dump-log"]),
+        ("the state after many ISR changes", 16, ["isr"], ["info KEPT"]),
+        ("the state with many configs or ACLs", 50, ["topics", "acls"], ["info KEPT"]),
+        ("a page of those", 70, ["topics", "acls"], ["cat KEPT TOPIC"]),
+    ]:
+        values = {
+            f"{shape}: {command}": bench.cost(shape, command).cpu / bench.floor(shape, "kept")
+            for shape, command in bench.chosen(list(product(shapes, commands)))
+        }
+        yield Result(work, unit, goal, values)
+
+    for shape, command in bench.chosen([("partitions", "preflight NEW 4.4")]):
+        ratio = bench.cost(shape, command).cpu / bench.cost(shape, "info NEW").cpu
+        yield Result("an upgrade of a large cluster", "CPU time, in `info`s", 2, {command: ratio})
+
+    for shape, _ in bench.chosen([("week", "KEPT")]):
+        directory = bench.inputs.prepare(shape)
+        floor = bench.floor(shape, "kept")
+        steps = measure_browser(bench.words("KEPT", directory), directory, ["K"] * 5)[1:]
+        values = {"K": median(cost.cpu for cost in steps) / floor}
+        yield Result("a step in time in the browser, with its verdict", unit, 7, values)
+
+        lines = ["history", *(f"history {query}" for query in HISTORY_QUERIES)]
+        costs = measure_prompt(bench.words("shell KEPT", directory), directory, lines)
+        values = {line: cost.cpu / floor for line, cost in list(zip(lines, costs))[1:]}
+        yield Result("a further query at the prompt", unit, 2, values)
 
 
 def many_nodes(bench: Bench) -> Iterator[Result]:
@@ -299,6 +340,7 @@ def silence(bench: Bench) -> Result:
 
 
 GROUPS: dict[str, Callable[[Bench], Iterator[Result]]] = {
+    "passes": passes,
     "nodes": many_nodes,
     "archives": archives,
     "prompt": prompt,

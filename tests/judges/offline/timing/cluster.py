@@ -37,10 +37,6 @@ LEVELS = [{"Name": "metadata.version", "MinSupportedVersion": 7, "MaxSupportedVe
 Record = tuple[bytes | None, bytes]
 
 
-def topic_name(number: int) -> str:
-    return f"prod.{TEAMS[number % 10]}.app-{number // 10}.events"
-
-
 def text(value: str) -> bytes:
     return unsigned_varint(len(value) + 1) + value.encode()
 
@@ -262,6 +258,19 @@ class Cluster:
         self.write(self.fence(broker, False))
         self.idle(10)
         self.write([self.set_isr(it, [*it.isr, broker]) for it in self.hosted[broker]])
+
+    def elect_preferred_leaders(self, broker: int) -> None:
+        changes = []
+        for partition in self.hosted[broker]:
+            if partition.replicas[0] == broker != partition.leader:
+                partition.leader = broker
+                partition.leader_epoch += 1
+                partition.epoch += 1
+                self.put_partition(partition)
+                fields = struct.pack(">i", partition.index) + partition.topic_id
+                tags = b"\1\1\4" + struct.pack(">i", broker)
+                changes.append(by_hand("PartitionChangeRecord", fields, tags))
+        self.write(changes)
 
     def grant(
         self,

@@ -10,6 +10,9 @@ TABLE = f"""
 {WIDE} | cat PATH /image/provenance; info PATH; info KEPT; verify PATH; history PATH; history KEPT
 {WIDE} | report PATH --out -; export PATH --out OUT; diff OLD NEW; diff KEPT --from MIDDLE
 {WIDE} | cat PATH TOPIC
+week isr | info KEPT; audit KEPT; history KEPT; report KEPT --out -; diff KEPT --from MIDDLE
+week isr | cat KEPT TOPIC; cat KEPT broker:17; records KEPT -o dump-log; growth KEPT; whatif KEPT
+partitions | info NEW; preflight NEW 4.4; whatif NEW; cat NEW TOPIC
 topics churn | audit PATH -v; audit PATH -o json; info KEPT --at MIDDLE; info PATH --at last-healthy
 topics churn | list PATH; list PATH topics; list PATH partitions -o csv; list PATH problems
 topics churn | cat KEPT broker:2; history KEPT TOPIC; records PATH TOPIC --changes; growth PATH

@@ -20,17 +20,19 @@ from judges.offline.timing.cluster import (
     VOTERS,
     WRITE,
     Cluster,
+    Partition,
     Record,
     encode_records,
     identify,
     link,
     save,
     server_properties,
-    topic_name,
 )
 from judges.support.many_nodes import spread
 
 WEEK_MS = 604_800_000
+# Of different lengths, since names are hashed, compared and padded.
+SERVICES = ["q", "app", "settlement-gateway", "cdc-postgres.public.KSTREAM-AGGREGATE-STATE-STORE"]
 
 
 @dataclass(frozen=True)
@@ -43,7 +45,13 @@ class Inputs:
     size: float
 
     def scaled(self, count: int) -> int:
-        return int(count * self.size)
+        """Seed 1 gives the stated sizes, and any other up to a fifth more or less."""
+        stretch = 1 if self.seed == 1 else random.Random(self.seed).uniform(0.8, 1.2)
+        return int(count * self.size * stretch)
+
+    def topic(self, number: int) -> str:
+        service = SERVICES[self.seed % len(SERVICES)]
+        return f"prod.{TEAMS[number % 10]}.{service}-{number // 10}.events"
 
     def prepare(self, shape: str) -> Path:
         out = self.directory / f"{shape}-{self.seed}-x{self.size:g}"
@@ -62,13 +70,13 @@ def ordinary_week(out: Path, inputs: Inputs, pass_time: Callable[[Cluster], None
     cluster = Cluster(out, inputs.seed, 30)
     count = max(20, inputs.scaled(100))
     for number in range(count):
-        cluster.create_topic(topic_name(number), 6, retention_ms=WEEK_MS)
+        cluster.create_topic(inputs.topic(number), 6, retention_ms=WEEK_MS)
         cluster.set_password(f"app-{number}")
-        cluster.grant(number, f"app-{number}", topic_name(number))
+        cluster.grant(number, f"app-{number}", inputs.topic(number))
     cluster.begin_log()
     for step in range(100):
         pass_time(cluster)
-        topic = topic_name(cluster.rng.randrange(count))
+        topic = inputs.topic(cluster.rng.randrange(count))
         cluster.write(cluster.configure(topic, "retention.ms", 86400000 + step))
         if step - 30 in cluster.brokers:
             cluster.restart(step - 30)
@@ -91,6 +99,79 @@ def write_nodes(out: Path, inputs: Inputs) -> None:
         save(log_dir / "server.properties", server_properties(node))
         if node in cluster.brokers:
             cluster.add_partition_directories(node, log_dir)
+
+
+def write_week(out: Path, inputs: Inputs) -> None:
+    """At size 10, each of its 168 hours lasts an hour."""
+    cluster = Cluster(out, inputs.seed, 36)
+    topic_count = max(20, inputs.scaled(300))
+    for number in range(topic_count):
+        partition_count = cluster.rng.choice([1, 3, 6, 6, 12, 24])
+        cluster.create_topic(inputs.topic(number), partition_count, retention_ms=WEEK_MS)
+        user = f"app-{number // 10}"
+        if number % 10 == 0:
+            cluster.set_password(user)
+            cluster.set_quota("producer_byte_rate", 1e7, ("user", user))
+        if number % 10 < 3:
+            cluster.grant(number, user, inputs.topic(number))
+
+    cluster.begin_log()
+    for hour in range(168):
+        cluster.idle(inputs.scaled(720))
+        run_tests(cluster, hour)
+        flap_isr(cluster, cluster.hosted[cluster.rng.choice(cluster.brokers)])
+        if hour == 37:
+            for broker in cluster.brokers:
+                cluster.restart(broker)
+                cluster.elect_preferred_leaders(broker)
+        if hour == 53:
+            cluster.write(cluster.configure(inputs.topic(7), "retention.ms", 3600000))
+        if hour == 90:
+            cluster.restart(17)
+        if hour > 165:
+            cluster.snapshot()
+    cluster.crash(23)
+    cluster.finish()
+
+
+def run_tests(cluster: Cluster, run: int) -> None:
+    """A CI job comes with a user and its topics, and now and then leaves them behind."""
+    user = f"ci-{run}"
+    topics = [f"ci.run-{run}.{team}" for team in TEAMS]
+    cluster.write(cluster.set_password(user) + cluster.grant(user, user, f"ci.run-{run}."))
+    for topic in topics:
+        cluster.write(cluster.create_topic(topic, 3, retention_ms=3600000))
+    cluster.idle(20)
+    if run % 25:
+        for topic in topics:
+            cluster.write(cluster.delete_topic(topic))
+        cluster.write(cluster.revoke(user) + cluster.remove_user(user))
+
+
+def flap_isr(cluster: Cluster, candidates: list[Partition]) -> None:
+    """A few partitions lose a follower, and get it back."""
+    partitions = cluster.rng.sample(candidates, min(len(candidates), cluster.rng.randint(1, 4)))
+    shrunk = [[it.leader, next(id for id in it.isr if id != it.leader)] for it in partitions]
+    cluster.write([cluster.set_isr(it, isr) for it, isr in zip(partitions, shrunk)])
+    cluster.write([cluster.set_isr(it, it.replicas) for it in partitions])
+
+
+def write_isr(out: Path, inputs: Inputs) -> None:
+    cluster = Cluster(out, inputs.seed, 36)
+    for number in range(max(20, inputs.scaled(200))):
+        cluster.create_topic(inputs.topic(number), 12)
+    cluster.begin_log()
+    for _ in range(inputs.scaled(5500)):
+        flap_isr(cluster, cluster.hosted[cluster.rng.choice(cluster.brokers)])
+    cluster.finish()
+
+
+def write_partitions(out: Path, inputs: Inputs) -> None:
+    cluster = Cluster(out, inputs.seed, 100)
+    for number in range(max(20, inputs.scaled(10_000))):
+        cluster.create_topic(inputs.topic(number), 20)
+    cluster.begin_log()
+    cluster.finish()
 
 
 def write_operator(out: Path, inputs: Inputs) -> None:
@@ -127,9 +208,9 @@ def write_acls(out: Path, inputs: Inputs) -> None:
     cluster = Cluster(out, inputs.seed, 12)
     count = inputs.scaled(2000)
     for number in range(count):
-        cluster.create_topic(topic_name(number), 3, retention_ms=WEEK_MS)
-        topic = topic_name(number)
-        other = topic_name(cluster.rng.randrange(count))
+        cluster.create_topic(inputs.topic(number), 3, retention_ms=WEEK_MS)
+        topic = inputs.topic(number)
+        other = inputs.topic(cluster.rng.randrange(count))
         rules = [
             {"name": topic, "operation": WRITE},
             {"name": topic, "operation": DESCRIBE},
@@ -137,7 +218,7 @@ def write_acls(out: Path, inputs: Inputs) -> None:
             {"name": f"app-{number}.", "kind": GROUP, "pattern": PREFIXED},
             {"name": other, "operation": WRITE, "permission": DENY},
             {"name": other, "host": f"10.0.{number // 250 % 250}.{number % 250}"},
-            *({"name": topic_name((number + step * 37) % count)} for step in range(6, 10)),
+            *({"name": inputs.topic((number + step * 37) % count)} for step in range(6, 10)),
         ]
         for index, rule in enumerate(rules):
             cluster.grant(number * 10 + index, f"app-{number}", **rule)
@@ -150,7 +231,7 @@ def write_acls(out: Path, inputs: Inputs) -> None:
         cluster.write(cluster.revoke(key))
         cluster.idle(10)
         cluster.write(
-            cluster.grant(("new", number), f"app-{key // 10}", topic_name(number) + ".v2")
+            cluster.grant(("new", number), f"app-{key // 10}", inputs.topic(number) + ".v2")
         )
     cluster.finish()
 
@@ -160,7 +241,7 @@ def write_topics(out: Path, inputs: Inputs) -> None:
     count = inputs.scaled(20_000)
     for number in range(count):
         cluster.create_topic(
-            topic_name(number),
+            inputs.topic(number),
             1,
             retention_ms=86400000 + number * 1000,
             segment_bytes=(1 << 26) + number,
@@ -169,7 +250,7 @@ def write_topics(out: Path, inputs: Inputs) -> None:
         )
     cluster.begin_log()
     for number in cluster.rng.sample(range(count), count // 10):
-        cluster.write(cluster.configure(topic_name(number), "retention.ms", 3600000))
+        cluster.write(cluster.configure(inputs.topic(number), "retention.ms", 3600000))
         cluster.idle(10)
     cluster.crash(2)
     cluster.finish()
@@ -179,11 +260,11 @@ def write_users(out: Path, inputs: Inputs) -> None:
     cluster = Cluster(out, inputs.seed, 12)
     count = inputs.scaled(10_000)
     for number in range(100):
-        cluster.create_topic(topic_name(number), 6, retention_ms=WEEK_MS)
+        cluster.create_topic(inputs.topic(number), 6, retention_ms=WEEK_MS)
     for number in range(count):
         name = f"app-{number}"
         cluster.set_password(name)
-        cluster.grant(number, name, topic_name(number % 100))
+        cluster.grant(number, name, inputs.topic(number % 100))
         cluster.set_quota("producer_byte_rate", 1e6 + number, ("user", name))
         cluster.set_quota("consumer_byte_rate", 2e6, ("user", name))
         cluster.set_quota("request_percentage", 50, ("user", name), ("client-id", f"c-{number}"))
@@ -199,12 +280,12 @@ def write_users(out: Path, inputs: Inputs) -> None:
 def write_segments(out: Path, inputs: Inputs) -> None:
     cluster = Cluster(out, inputs.seed, 12)
     for number in range(200):
-        cluster.create_topic(topic_name(number), 6, retention_ms=WEEK_MS)
+        cluster.create_topic(inputs.topic(number), 6, retention_ms=WEEK_MS)
         cluster.set_password(f"app-{number}")
     cluster.begin_log()
     for number in range(inputs.scaled(1000)):
         cluster.idle(100)
-        topic = topic_name(cluster.rng.randrange(200))
+        topic = inputs.topic(cluster.rng.randrange(200))
         cluster.write(cluster.configure(topic, "retention.ms", 86400000 + number))
         cluster.roll()
         if number % 50 == 49:
@@ -220,7 +301,7 @@ def write_churn(out: Path, inputs: Inputs) -> None:
         return cluster.set_password(user) + cluster.grant(number, user, f"ci.run-{number}")
 
     for number in range(100):
-        cluster.create_topic(topic_name(number), 3, retention_ms=WEEK_MS)
+        cluster.create_topic(inputs.topic(number), 3, retention_ms=WEEK_MS)
         cluster.set_password(f"app-{number}")
     cluster.begin_log()
     for number in range(inputs.scaled(5000)):
@@ -240,7 +321,7 @@ def write_churn(out: Path, inputs: Inputs) -> None:
 def write_outages(out: Path, inputs: Inputs) -> None:
     cluster = Cluster(out, inputs.seed, 12)
     for number in range(100):
-        cluster.create_topic(topic_name(number), 6, retention_ms=WEEK_MS)
+        cluster.create_topic(inputs.topic(number), 6, retention_ms=WEEK_MS)
     cluster.begin_log()
     for _ in range(inputs.scaled(5000)):
         partition = cluster.rng.choice(cluster.hosted[2])
@@ -253,7 +334,7 @@ def write_outages(out: Path, inputs: Inputs) -> None:
 def write_brokers(out: Path, inputs: Inputs) -> None:
     cluster = Cluster(out, inputs.seed, max(3, inputs.scaled(30)))
     for number in range(inputs.scaled(1000)):
-        cluster.create_topic(topic_name(number), 6, retention_ms=WEEK_MS)
+        cluster.create_topic(inputs.topic(number), 6, retention_ms=WEEK_MS)
         cluster.set_password(f"app-{number % 10}")
     for broker in cluster.brokers:
         save(out / "configs" / f"broker-{broker}.properties", server_properties(broker))
@@ -300,7 +381,7 @@ def write_serverlog(out: Path, inputs: Inputs) -> None:
         for number in range(count + 1):
             template = {0: FETCH_WARNING, 1: APPEND_ERROR}.get(number % 100, ROLL_INFO)
             entry = (FATAL_ERROR if number == count else template).format(
-                partition=f"{topic_name(rng.randrange(3000))}-{number % 6}",
+                partition=f"{inputs.topic(rng.randrange(3000))}-{number % 6}",
                 offset=rng.randrange(10**9),
             )
             when = time.gmtime(START / 1000 + number // 10)
@@ -310,6 +391,9 @@ def write_serverlog(out: Path, inputs: Inputs) -> None:
 
 WRITERS = {
     "nodes": write_nodes,
+    "week": write_week,
+    "isr": write_isr,
+    "partitions": write_partitions,
     "operator": write_operator,
     "archives": write_archives,
     "acls": write_acls,
