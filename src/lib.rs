@@ -225,7 +225,7 @@ pub mod details {
     pub use crate::kafka::codes::ZkMigrationState;
     pub use crate::log::{
         AssumedConfigs, CopySeries, FileGroups, InternalOptions, LiveProbe, MomentRange,
-        PartitionData, ReadDepth, ReadProgress, RecoveredLog, RecoveryFailure, ScanCache,
+        PartitionData, PassCounts, ReadDepth, ReadProgress, Reading, RecoveredLog, RecoveryFailure,
         Truncation,
     };
     pub use crate::record::schema::{

@@ -17,7 +17,7 @@ use crate::image::rewind::require_known;
 use crate::image::{Needs, State};
 use crate::kafka::configs::parse_assumptions;
 use crate::log::{
-    AssumedConfigs, CopySeries, FileGroups, Moment, MomentRange, ScanCache, ServerProperties,
+    AssumedConfigs, CopySeries, FileGroups, Moment, MomentRange, Reading, ServerProperties,
     file_name,
 };
 use crate::record::schema::{Schemas, SuppliedSchemas};
@@ -92,7 +92,7 @@ pub(crate) struct Context {
     pub(crate) is_output_discarded: Arc<AtomicBool>,
 
     pub(super) archives: ArchiveCache,
-    pub(super) scans: ScanCache,
+    pub(crate) reading: Reading,
     pub(super) copies: Arc<CopyCache>,
     /// Set for the lines of a prompt that answer from its reading of the files.
     pub(super) kept: Option<Arc<KeptReading>>,
@@ -128,7 +128,7 @@ impl Context {
             exits_after_command: false,
             interrupted: Arc::default(),
             archives: ArchiveCache::default(),
-            scans: ScanCache::default(),
+            reading: Reading::default(),
             copies: Arc::default(),
             kept: None,
             warnings: MessageQueue::default(),

@@ -1,6 +1,7 @@
 //! Runs a command inside this process, for fuzzing and for tests that run thousands.
 
 use super::output::console::Console;
+use crate::log::Reading;
 use std::cell::RefCell;
 use std::ffi::OsString;
 
@@ -9,6 +10,15 @@ use std::ffi::OsString;
 pub fn run_in_process(
     args: impl IntoIterator<Item = impl Into<OsString>>,
     is_terminal: bool,
+) -> (u8, Vec<u8>, Vec<u8>) {
+    run_with_reading(args, is_terminal, Reading::default())
+}
+
+/// Like [`run_in_process`], for a caller that looks at the reading afterwards.
+pub fn run_with_reading(
+    args: impl IntoIterator<Item = impl Into<OsString>>,
+    is_terminal: bool,
+    reading: Reading,
 ) -> (u8, Vec<u8>, Vec<u8>) {
     thread_local! {
         /// Building it takes longer than many commands.
@@ -22,7 +32,7 @@ pub fn run_in_process(
     let mut err = Vec::new();
     let mut console = Console::new(&mut out, &mut err, is_terminal);
     console.fixed_width = Some(80);
-    let status = super::run(&mut program, args, &mut console, false);
+    let status = super::run(&mut program, args, reading, &mut console, false);
     PROGRAM.set(Some(program));
     (status, out, err)
 }

@@ -25,7 +25,7 @@ use crate::base::text::{TimeZone, escape_keeping_shell_quotes};
 use crate::image::Needs;
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::log::{FileGroups, Moment};
+use crate::log::{FileGroups, Moment, Reading};
 use crate::source::{ArchiveCache, STDIN, Storage};
 use args::at_flag::{AtArg, MomentSpec, is_in_past, resolve_at, settle};
 use args::input_path;
@@ -91,7 +91,7 @@ pub fn command() -> clap::Command {
 }
 
 pub use commands::help::pages as help_pages;
-pub use in_process::run_in_process;
+pub use in_process::{run_in_process, run_with_reading};
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
@@ -111,7 +111,8 @@ pub fn main() -> ExitCode {
     let is_err_terminal = stderr.is_terminal();
     let mut stderr = ProgressAwareWriter::new(stderr);
     let mut console = Console { is_err_terminal, ..Console::new(&mut out, &mut stderr, terminal) };
-    let status = run(&mut command(), std::env::args_os().collect(), &mut console, true);
+    let args = std::env::args_os().collect();
+    let status = run(&mut command(), args, Reading::default(), &mut console, true);
     progress::stop();
     ExitCode::from(status)
 }
@@ -148,6 +149,7 @@ fn activate_time_zone(tokens: &[String]) {
 fn run(
     program: &mut clap::Command,
     mut args: Vec<OsString>,
+    reading: Reading,
     console: &mut Console<'_>,
     exits_after_command: bool,
 ) -> u8 {
@@ -181,6 +183,7 @@ fn run(
     let mut ctx = cli.context();
     ctx.exits_after_command = exits_after_command;
     ctx.archives = archives;
+    ctx.reading = reading;
     if exits_after_command {
         threads::start_pool();
         cli.note_unread_stdin(&matches, &ctx);

@@ -34,8 +34,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::{BoundedProblemList, Code, Problems, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::evidence::snapshots_and_epochs::{
-    PassedChecks, check_snapshot_content, log_and_snapshots_size, reopen_from_earliest,
-    replay_unless_it_agrees,
+    FullReplay, PassedChecks, log_and_snapshots_size, reopen_from_earliest, replay_unless_it_agrees,
 };
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
@@ -343,7 +342,7 @@ fn check_nodes(
     election: &QuorumElection<'_>,
     outcome: &Outcome,
     audit: &Audit,
-    replayed: Option<&State>,
+    replayed: Option<&FullReplay>,
     too_new: Option<&TooNewRecord>,
     options: &DiagnoseOptions,
 ) -> Vec<Cause> {
@@ -385,7 +384,7 @@ fn check_metadata_files(
     cluster: &Cluster,
     index: NodeIndex,
     outcome: &Outcome,
-    replayed: Option<&State>,
+    replayed: Option<&FullReplay>,
     passed: &PassedChecks,
     options: &DiagnoseOptions,
 ) -> (Problems, Vec<Cause>) {
@@ -402,7 +401,7 @@ fn check_metadata_files(
     let mut in_files =
         metadata_files::check_files(node, start, full_replay.as_deref(), passed, options);
     if let Some(full_replay) = &full_replay {
-        for lost in LostUsers::find_in_snapshot(cluster, index, full_replay) {
+        for lost in LostUsers::find_in_snapshot(cluster, index, &full_replay.state) {
             in_files.retain_stored(|problem| !lost.reports(problem));
             causes.push(Cause::from_finding(lost, cluster));
         }
@@ -431,7 +430,7 @@ fn audit_best_node(
     cluster: &Cluster,
     options: &DiagnoseOptions,
     progress: &dyn Progress,
-) -> Option<(Audit, Option<State>)> {
+) -> Option<(Audit, Option<FullReplay>)> {
     let mut options = rule_causes::options_for_cluster(cluster, options);
     let (audit, replayed) = audit_all_copies(cluster, &options, progress)?;
 
@@ -454,7 +453,7 @@ fn audit_all_copies(
     cluster: &Cluster,
     options: &AuditOptions,
     progress: &dyn Progress,
-) -> Option<(Audit, Option<State>)> {
+) -> Option<(Audit, Option<FullReplay>)> {
     let node = cluster.best_node();
     let (mut audit, replayed) = audit_longest_replay(node, options, progress)?;
 
@@ -473,19 +472,21 @@ fn audit_all_copies(
     if joined.state.image().provenance().offset == node.state().image().provenance().offset {
         audit.history = history;
     }
-    if joined.shows_more_losses_than(&audit) && leads_to(&joined.state, node.state()) {
+    if joined.shows_more_losses_than(&audit)
+        && FullReplay::compare(joined.state.clone(), node.state()).leads_to_loaded_state()
+    {
         audit.use_results_of(joined);
     }
     Some((audit, replayed))
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest
-/// snapshot contradicts it. Also returns the state from that longer replay, if there was one.
+/// snapshot contradicts it. Also returns that longer replay, if there was one.
 fn audit_longest_replay(
     node: &Node,
     options: &AuditOptions,
     progress: &dyn Progress,
-) -> Option<(Audit, Option<State>)> {
+) -> Option<(Audit, Option<FullReplay>)> {
     let earliest = reopen_from_earliest(&node.log);
     let mut with_node_state = options.clone();
     let oldest = earliest.as_ref().unwrap_or(&node.log);
@@ -499,9 +500,9 @@ fn audit_longest_replay(
         let rewound = Arc::new(rewind(Log::clone(oldest)));
         if rewound.rewind().is_some() {
             let audit = rule_runner::audit_with_progress(&rewound, &with_node_state, progress)?;
-            if leads_to(&audit.state, node.state()) {
-                let replayed = earliest.map(|_| audit.state.clone());
-                return Some((audit, replayed));
+            let replayed = FullReplay::compare(audit.state.clone(), node.state());
+            if replayed.leads_to_loaded_state() {
+                return Some((audit, earliest.is_some().then_some(replayed)));
             }
         }
     }
@@ -509,7 +510,8 @@ fn audit_longest_replay(
     let mut replayed = None;
     if let Some(earliest) = earliest {
         let audit = rule_runner::audit_with_progress(&earliest, &with_node_state, progress)?;
-        if leads_to(replayed.insert(audit.state.clone()), node.state()) {
+        let compared = FullReplay::compare(audit.state.clone(), node.state());
+        if replayed.insert(compared).leads_to_loaded_state() {
             return Some((audit, replayed));
         }
     }
@@ -519,13 +521,6 @@ fn audit_longest_replay(
         node.cache_state(&audit.state);
     }
     Some((audit, replayed))
-}
-
-/// Whether a longer replay has ended in the state that Kafka would load.
-fn leads_to(replayed: &State, loaded: &State) -> bool {
-    replayed.image().provenance().offset == loaded.image().provenance().offset
-        && !replayed.defects().has_damaged_records()
-        && check_snapshot_content(replayed, loaded).max_severity() <= Some(Severity::Info)
 }
 
 fn node_causes(

@@ -49,6 +49,7 @@ pub use state_machine::topics::{Topic, Topics};
 
 pub use progress::Progress;
 pub use record_data::{DecodeError, RecordData};
+pub(crate) use replay::shared::Resumable;
 pub(crate) use replay::stand_ins::StandIns;
 pub use replay::state::State;
 pub(crate) use replay::state::UnbrokenState;

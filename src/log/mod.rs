@@ -14,6 +14,7 @@ mod follow;
 mod kafka_recovery;
 mod moment;
 mod plan_container;
+pub(crate) mod reading;
 mod salvage;
 mod side_files;
 pub mod writer;
@@ -32,7 +33,6 @@ pub(crate) use batch::idle::{IDLE_BATCH_SIZE, IDLE_RECORD_SIZE, MIN_PAUSE_MS};
 pub(crate) use batch::outline::{has_outlined_abort, read_outline};
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
-pub use batch::scan_cache::ScanCache;
 pub(crate) use batch::scan_cache::{
     BatchItem, BatchItems, ChangeRun, PartitionChange, SharedBlock,
 };
@@ -65,7 +65,7 @@ pub(crate) use file_selection::joined::{
 };
 pub use file_selection::joined::{CopySeries, MomentRange};
 pub(crate) use file_selection::reset::{FormerLog, Reset, ResetKind};
-pub(crate) use file_selection::rewound::Rewind;
+pub(crate) use file_selection::rewound::{Rewind, RewindKey};
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
@@ -73,6 +73,7 @@ pub use kafka_recovery::log_loader::{RecoveredLog, RecoveryFailure, simulate_dir
 pub use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
 pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
+pub use reading::{PassCounts, Reading};
 pub use salvage::trust_mode::TrustMode;
 pub use side_files::assumed_configs::AssumedConfigs;
 pub(crate) use side_files::config_listing::{
@@ -95,7 +96,8 @@ use crate::base::ids::{Epoch, Offset, Position, Uuid};
 use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
 use crate::source::{
-    ArchiveCache, ArchiveOptions, BudgetLease, BufferId, Overlay, RecordRef, SourceBuffers, Storage,
+    ArchiveCache, ArchiveOptions, BudgetLease, BufferId, FileVersion, Overlay, RecordRef,
+    SourceBuffers, Storage,
 };
 use batch::table::BatchTable;
 use batch::table::chunked_list::ChunkedList;
@@ -144,8 +146,8 @@ pub struct LogOptions {
 /// What the layers above the reader send along with a log. This is not public API.
 #[derive(Clone, Debug, Default)]
 pub struct InternalOptions {
-    /// The batches that were decoded already.
-    pub scans: ScanCache,
+    /// What has been read already.
+    pub reading: Reading,
     /// Which loose files are read together.
     pub file_groups: Arc<FileGroups>,
     /// Changes to the files that exist only in memory.
@@ -350,6 +352,8 @@ pub struct Log {
     _budget_lease: Arc<BudgetLease>,
     /// The snapshot, if any, then the segments.
     files: Vec<LogFile>,
+    /// Sorted by buffer id. Empty if the batches are not simply those of the files.
+    file_versions: Vec<(BufferId, FileVersion)>,
     batch_table: BatchTable,
     /// Sorted by buffer id.
     buffer_owners: ChunkedList<(BufferId, BufferOwner)>,

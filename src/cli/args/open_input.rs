@@ -112,7 +112,7 @@ impl Context {
         let partition_depth =
             if flags.deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds };
         let internal = InternalOptions {
-            scans: self.scans.clone(),
+            reading: self.reading.clone(),
             file_groups: Arc::clone(input.own_file_groups.as_ref().unwrap_or(&self.file_groups)),
             live_probe: Some(Arc::new(SystemProbe)),
             assumed_configs: Arc::clone(&self.assumed_configs),

@@ -7,32 +7,28 @@ use crate::base::problem::{
 use crate::base::sort::sort_by_key;
 use crate::base::text::to_sentence;
 use crate::diagnosis::DiagnoseOptions;
-use crate::evidence::snapshots_and_epochs::{
-    PassedChecks, check_every_record, check_snapshot_content,
-};
+use crate::evidence::snapshots_and_epochs::{FullReplay, PassedChecks, check_every_record};
 use crate::evidence::{Cluster, Node, NodeIndex};
-use crate::image::State;
 use crate::log::{Log, file_name};
 use crate::predict::{NodeStart, QuorumElection, StartupEvent, admin_changes_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
 
-/// Runs all checks of a node's metadata directory. `full_replay` is its state as read from
-/// its earliest base.
+/// Runs all checks of a node's metadata directory. `full_replay` is that from its earliest base.
 pub(crate) fn check_files(
     node: &Node,
     start: &NodeStart,
-    full_replay: Option<&State>,
+    full_replay: Option<&FullReplay>,
     passed: &PassedChecks,
     options: &DiagnoseOptions,
 ) -> Problems {
     let mut problems = node.defects().clone();
-    if let Some(full_replay) = full_replay.filter(|state| !state.defects().has_damaged_records()) {
-        let mut earlier = full_replay.defects().clone().without(&problems);
+    if let Some(FullReplay { state, mismatches: Some(mismatches), .. }) = full_replay {
+        let mut earlier = state.defects().clone().without(&problems);
         // A controller rewrites only the state that it loads.
         earlier.retain_codes(|code| code != Code::UnrepresentableState);
         problems.extend(earlier);
-        problems.extend(check_snapshot_content(full_replay, node.state()));
+        problems.extend(mismatches.clone());
     }
     if options.reads_every_record(node) {
         problems.extend(check_every_record(&node.log, passed).without(&problems));

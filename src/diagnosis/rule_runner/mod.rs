@@ -32,7 +32,7 @@ use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
 use crate::image::{
     Change, EventFilter, Image, Needs, Observer, PartialChange, PartlyKnown, Progress,
-    RecordResolver, ReplayPass, State, UnbrokenState,
+    RecordResolver, ReplayPass, Resumable, State, UnbrokenState,
 };
 use crate::log::{BaseSnapshot, Log, ServerProperties, may_be_log_file};
 use crate::model::access::AclSet;
@@ -353,15 +353,12 @@ fn replay_and_run_rules(
 ) -> Option<Audit> {
     let log = &log.without_detached_records().map_or_else(|| Arc::clone(log), Arc::new);
     let observer = LogRuleObserver { log: Some(Arc::clone(log)), ..LogRuleObserver::new() };
-    let mut pass = ReplayPass::new(log, observer);
-    let mut batch_index = 0;
     let mut shutdown = None;
     let mut unaudited_shutdown = detect_shutdown(log);
-    if let Some(found) = unaudited_shutdown.take_if(|found| !found.began_before_snapshot(log)) {
-        batch_index = found.first_batch_index;
-        if !pass.read_unless_canceled(0..batch_index, progress) {
-            return None;
-        }
+    let in_log = unaudited_shutdown.take_if(|found| !found.began_before_snapshot(log));
+    let batch_index = in_log.as_ref().map_or(log.batch_count(), |found| found.first_batch_index);
+    let mut pass = ReplayPass::read_from_checkpoint(log, observer, batch_index, progress)?;
+    if let Some(found) = in_log {
         if !Needs::Health.are_met_by(pass.replay().image()) {
             unaudited_shutdown = Some(found);
         } else if found.stopped_entire_cluster(pass.replay().image()) {
@@ -538,6 +535,7 @@ fn take_unseen(violations: &mut Violations<'_>) -> Option<(&'static str, UnseenC
     (!unseen.is_empty()).then_some((violations.rule.code.id, unseen))
 }
 
+#[derive(Clone)]
 struct LogRuleObserver {
     by_rule: Vec<(&'static Rule, CollectedChanges)>,
     decommissions: DecommissionHistory,
@@ -578,6 +576,28 @@ impl LogRuleObserver {
         let mut pending = find_pending_truncations(image, &self.uncleanly_elected, replaced);
         pending.retain(|key, _| !options.nothing_to_truncate.contains(key));
         self.pending_truncations = pending;
+    }
+}
+
+impl Resumable for LogRuleObserver {
+    /// Whether there are partition directories to ask.
+    type Settings = bool;
+
+    fn settings(&self) -> Option<bool> {
+        Some(self.log.as_ref()?.options().internal.partition_data.is_some())
+    }
+
+    fn save(&self) -> Self {
+        Self { log: None, ..self.clone() }
+    }
+
+    fn size_of_copy(&self) -> usize {
+        let changes: usize = self.by_rule.iter().map(|(_, kept)| kept.changes.len()).sum();
+        changes * size_of::<(RecordRef, Change)>()
+    }
+
+    fn restore(&mut self, saved: &Self) {
+        *self = Self { log: self.log.take(), ..saved.clone() };
     }
 }
 

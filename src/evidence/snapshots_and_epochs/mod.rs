@@ -19,7 +19,8 @@ pub use passed_checks::PassedChecks;
 pub(super) use passed_checks::{Check, Fingerprint};
 pub use snapshot_against_replay::check_snapshot_content;
 pub(crate) use snapshot_against_replay::{
-    ContradictingLog, find_unexplained_differences, reopen_from_earliest, replay_unless_it_agrees,
+    ContradictingLog, FullReplay, find_unexplained_differences, reopen_from_earliest,
+    replay_unless_it_agrees,
 };
 
 use crate::base::error::Location;

@@ -33,23 +33,55 @@ pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
     (base(&earliest) != base(log) && is_intact).then(|| Arc::new(earliest))
 }
 
-/// The state as read from the earliest base. `None` if there is none, or if that replay has no
-/// defect and ends in `loaded`, the state as read from the newest snapshot.
-pub(crate) fn replay_unless_it_agrees(loaded: &State, passed: &PassedChecks) -> Option<State> {
+/// A state as read from an earlier base, compared with the one that the node loads.
+#[derive(Clone, Debug)]
+pub(crate) struct FullReplay {
+    pub state: State,
+    /// The result of [`check_snapshot_content`]. `None` if the replay met damaged records, which
+    /// would explain any difference.
+    pub mismatches: Option<Defects>,
+    has_same_end: bool,
+}
+
+impl FullReplay {
+    /// `loaded` is the state as read from the newest snapshot.
+    pub(crate) fn compare(state: State, loaded: &State) -> Self {
+        let mut mismatches = None;
+        if !state.defects().has_damaged_records() {
+            loaded.image().log().reading().count(|counts| counts.comparisons += 1);
+            mismatches = Some(check_snapshot_content(&state, loaded));
+        }
+        let has_same_end = state.image().provenance().offset == loaded.image().provenance().offset;
+        Self { state, mismatches, has_same_end }
+    }
+
+    /// Whether it has ended in the state that Kafka would load.
+    pub(crate) fn leads_to_loaded_state(&self) -> bool {
+        let is_harmless = |found: &Defects| found.max_severity() <= Some(Severity::Info);
+        self.has_same_end && self.mismatches.as_ref().is_some_and(is_harmless)
+    }
+
+    fn is_flawless(&self) -> bool {
+        self.has_same_end
+            && self.state.defects().is_empty()
+            && self.mismatches.as_ref().is_some_and(Defects::is_empty)
+    }
+}
+
+/// The replay from the earliest base. `None` if there is none, or if it has no defect and ends in
+/// `loaded`, the state as read from the newest snapshot.
+pub(crate) fn replay_unless_it_agrees(loaded: &State, passed: &PassedChecks) -> Option<FullReplay> {
     let log = loaded.image().log();
     let earliest = reopen_from_earliest(log)?;
+    let replay = || FullReplay::compare(State::read(Arc::clone(&earliest)), loaded);
     let is_sound = loaded.defects().is_empty() && earliest.defects().is_empty();
     if !is_sound || log.cutoff_offset().is_some() {
-        return Some(State::read(earliest));
+        return Some(replay());
     }
 
     let mut replayed = None;
-    let agrees = passed.passes(succession(&earliest, log, passed), || {
-        let state = replayed.insert(State::read(Arc::clone(&earliest)));
-        state.image().provenance().offset == loaded.image().provenance().offset
-            && state.defects().is_empty()
-            && check_snapshot_content(state, loaded).is_empty()
-    });
+    let agrees = passed
+        .passes(succession(&earliest, log, passed), || replayed.insert(replay()).is_flawless());
     if agrees { None } else { replayed }
 }
 

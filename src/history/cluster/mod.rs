@@ -3,6 +3,7 @@
 pub(super) mod cause_finder;
 pub(super) mod event_finder;
 pub(super) mod importance;
+pub(super) mod replay;
 mod unreached;
 pub(crate) mod watched;
 
@@ -36,7 +37,7 @@ pub struct ClusterHistory {
 }
 
 /// What to include in a [`ClusterHistory`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct HistoryOptions {
     /// Which part of the log it covers.
     pub bounds: HistoryBounds,

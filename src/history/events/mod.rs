@@ -25,13 +25,13 @@ use crate::diff::{
     Action, Difference, describe_as_sentence, describe_migrated, describe_setting_change,
     for_each_record_diff,
 };
+use crate::history::HistoryBounds;
+use crate::history::cluster::replay::RecorderSettings;
 use crate::history::events::event::{
     ClusterEvent, ClusterEventKind, ObjectUpdate, PointInTime, TopicChange, reserve_event,
 };
 use crate::history::events::fold::fold_and_select;
-use crate::image::{
-    Change, EventFilter, Image, Observer, PartialChange, Partition, Progress, ReplayPass, rewind,
-};
+use crate::image::{Change, EventFilter, Image, Observer, PartialChange, Partition, Resumable};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{Batch, BridgedGap, Log};
@@ -52,45 +52,9 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use unseen::UnseenPartitions;
 
-impl ClusterHistory {
-    /// Replays `log`. Pass it through [`rewind::longest_log`] for the longest history.
-    /// Returns `None` if canceled.
-    pub fn replay(
-        log: &Arc<Log>,
-        options: &HistoryOptions,
-        progress: &dyn Progress,
-    ) -> Option<Self> {
-        let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
-        pass.read_unless_canceled(0..log.batch_count(), progress)
-            .then(|| pass.finish_with_observer().1.finish())
-    }
-
-    /// Replays the longest history that the files of `log` have, up to where `log` ends. Returns
-    /// `None` if canceled.
-    pub(crate) fn replay_from_earliest(
-        log: &Arc<Log>,
-        options: &HistoryOptions,
-        progress: &dyn Progress,
-    ) -> Option<Self> {
-        let log = Self::longest_log(log);
-        if log.segments().is_empty() {
-            Some(Self { coverage: Coverage::of_log(&log), ..Self::default() })
-        } else {
-            Self::replay(&log, options, progress)
-        }
-    }
-
-    /// The files of `log` from as far back as they reach, up to where `log` ends.
-    pub(crate) fn longest_log(log: &Arc<Log>) -> Arc<Log> {
-        // A running node may have written more since `log` was opened.
-        let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
-        rewind::longest_log(log, until)
-    }
-}
-
 /// An [`Observer`] that records the history of a cluster. [`ClusterHistory::replay`] is the short
 /// way to use it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct HistoryRecorder {
     /// An empty image, through which records are read.
     empty_image: Image,
@@ -566,6 +530,46 @@ impl HistoryRecorder {
             before,
             after,
         }
+    }
+}
+
+impl Resumable for HistoryRecorder {
+    type Settings = RecorderSettings;
+
+    fn settings(&self) -> Option<RecorderSettings> {
+        // Which gaps a log has depends on its cutoff.
+        let has_gaps = !self.upcoming_offset_gaps.is_empty() || self.stretches.len() > 1;
+        if has_gaps || self.index_entries.is_some() || self.focus.is_some() {
+            return None;
+        }
+
+        // These two matter only once the replay has ended.
+        let options = HistoryOptions {
+            bounds: HistoryBounds::default(),
+            includes_former_logs: false,
+            ..self.options.clone()
+        };
+        Some(RecorderSettings::new(self.log(), options))
+    }
+
+    fn save(&self) -> Self {
+        Self { empty_image: Image::empty(Log::placeholder()), ..self.clone() }
+    }
+
+    fn size_of_copy(&self) -> usize {
+        // Their children and their lists of partitions take about as much again.
+        2 * (self.events.len() * size_of::<ClusterEvent>()
+            + self.intervals.len() * size_of::<Interval>())
+    }
+
+    fn restore(&mut self, saved: &Self) {
+        *self = Self {
+            empty_image: self.empty_image.clone(),
+            options: self.options.clone(),
+            stretches: std::mem::take(&mut self.stretches),
+            last_located: Cell::new(None),
+            ..saved.clone()
+        };
     }
 }
 

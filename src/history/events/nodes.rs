@@ -18,7 +18,7 @@ use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct NodeTracker {
     brokers: BTreeMap<i32, TrackedBroker>,
     pub(super) broker_lives: BTreeMap<i32, BrokerLife>,
@@ -28,7 +28,7 @@ pub(super) struct NodeTracker {
     pub(super) has_dynamic_quorum: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct TrackedBroker {
     state: BrokerPhase,
     interval_index: usize,
@@ -40,7 +40,7 @@ struct TrackedBroker {
     last_seen: Offset,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Leadership {
     id: Option<NodeId>,
     interval_index: usize,

@@ -28,7 +28,7 @@ pub(super) const MAX_CAUSE_DELAY_MS: i64 = 2_000;
 /// How many of the latest events are searched for a cause.
 pub(super) const MAX_CANDIDATE_CAUSES: usize = 16;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct PartitionTracker {
     topic_names: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
@@ -114,7 +114,7 @@ pub(super) struct SelectedFields {
 }
 
 /// The partitions that one event took offline.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Outage {
     /// `None` for those that were offline where the log begins.
     event_index: Option<usize>,

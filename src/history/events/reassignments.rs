@@ -11,14 +11,14 @@ use crate::source::RecordRef;
 use foldhash::HashMap;
 use itertools::Itertools as _;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct ReassignmentTracker {
     running: HashMap<(Uuid, i32), RunningReassignment>,
     /// The interval that was added last, which the next partition may share.
     last_interval_index: Option<usize>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct RunningReassignment {
     start: PointInTime,
     began_before_log: bool,

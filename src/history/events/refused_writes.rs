@@ -25,7 +25,7 @@ use std::sync::Arc;
 /// Partitions that begin to refuse writes within this many milliseconds share an interval.
 const MAX_SPREAD_MS: i64 = 2_000;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct RefusalTracker {
     server_properties: Vec<ServerProperties>,
     /// The highest min.insync.replicas seen so far. Most partitions never fall below it.

@@ -7,6 +7,7 @@ pub(crate) mod observer;
 mod parallel;
 mod reader;
 pub(super) mod repeats;
+pub(super) mod shared;
 pub(super) mod stand_ins;
 pub(crate) mod state;
 pub(crate) mod tally;

@@ -31,6 +31,8 @@ pub struct State {
     snapshot_tally: Tally,
     log_tally: Tally,
     newer_kafka_records: NewerKafkaRecords,
+    /// Whether it is just what [`State::read`] gives for its log.
+    is_as_read: bool,
 }
 
 /// A state that the cluster really had, because it was built from one unbroken stretch of the log.
@@ -47,9 +49,28 @@ impl<'a> UnbrokenState<'a> {
 impl State {
     /// Reads all of a log.
     pub fn read(log: Arc<Log>) -> Self {
-        let mut pass = ReplayPass::new(&log, NoObserver);
-        pass.read_all_but_old_blocks();
-        pass.finish()
+        if let Some(state) = Self::take_offered(&log) {
+            return state;
+        }
+
+        let (mut pass, next_batch) = if log.may_be_rewound() {
+            log.reading().count(|counts| counts.replays += 1);
+            (ReplayPass::after_snapshot(&log), log.segment_batch_indexes().start)
+        } else {
+            (ReplayPass::new(&log, NoObserver), 0)
+        };
+        pass.read_all_but_old_blocks(next_batch);
+        Self { is_as_read: true, ..pass.finish() }
+    }
+
+    pub(super) fn is_as_read(&self) -> bool {
+        self.is_as_read
+    }
+
+    /// The same state with another log that has the same key, or with a placeholder.
+    pub(crate) fn with_log(mut self, log: Arc<Log>) -> Self {
+        self.image.log = log;
+        self
     }
 
     /// Reads a log, applying only the records that `filter` accepts. Partitions bypass the filter.
@@ -152,6 +173,7 @@ impl State {
 
     /// Adds the defects from another pass over the same files.
     pub(crate) fn add_defects(&mut self, defects: Defects) {
+        self.is_as_read = false;
         Arc::make_mut(&mut self.defects).extend(defects);
     }
 
@@ -160,7 +182,8 @@ impl State {
     pub(crate) fn with_defects_from(&self, problems: Problems) -> Self {
         let defects = problems.stored().iter().map(|problem| problem.defect.clone());
         let defects = Arc::new(defects.collect());
-        Self { defects, diagnosed_problems: problems.into_stored(), ..self.clone() }
+        let diagnosed_problems = problems.into_stored();
+        Self { defects, diagnosed_problems, is_as_read: false, ..self.clone() }
     }
 
     /// The state after records that no file has, and which so have no origin. `None` if one of them
@@ -175,6 +198,7 @@ impl State {
 
     /// Applies one such record.
     pub(crate) fn apply_record(&mut self, builder: &RecordBuilder) -> Option<()> {
+        self.is_as_read = false;
         let image = &mut self.image;
         let value = builder.to_bytes().ok()?;
         let key = builder.control_key().ok()?;
@@ -201,6 +225,7 @@ impl State {
 
     /// Marks the values of those records that Kafka would choose.
     pub(crate) fn with_stand_ins(mut self, stand_ins: StandIns) -> Self {
+        self.is_as_read = false;
         self.image.stand_ins = Some(Arc::new(stand_ins));
         self
     }
@@ -248,6 +273,12 @@ pub(crate) struct PausedPass {
 impl PausedPass {
     /// Creates a pass positioned before the first record.
     pub(crate) fn new(log: &Arc<Log>) -> Self {
+        log.reading().count(|counts| counts.replays += 1);
+        Self::at_start(log)
+    }
+
+    /// Like [`Self::new`], for a pass that does not count as a replay.
+    pub(super) fn at_start(log: &Arc<Log>) -> Self {
         let mut replay = ImageBuilder::new(Image::empty(log.clone()));
         if let Some(provenance) = snapshot_provenance(log) {
             replay.set_provenance_if_committed(provenance);
@@ -267,13 +298,12 @@ impl PausedPass {
 }
 
 impl ReplayPass<'_, NoObserver> {
-    /// Like [`Self::read_all`]. The records that the snapshot covers are only counted, so the
-    /// counts of another node's log will do.
-    fn read_all_but_old_blocks(&mut self) {
+    /// Reads all batches from `next` on. The records that the snapshot covers are only counted, so
+    /// the counts of another node's log will do.
+    fn read_all_but_old_blocks(&mut self, mut next: usize) {
         let log = self.log;
         let after_cutoff = log.cutoff_offset().map(|last| last.plus(1));
         let end = log.first_applied_offset();
-        let mut next = 0;
         for block in log.shared_blocks_before(after_cutoff.map_or(end, |it| it.min(end))) {
             let Some(counts) = block.record_counts() else { continue };
             if next < block.batch_indexes.start {
@@ -325,8 +355,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         let end = batches.end;
         let mut index = batches.start;
         while index < end {
-            let chunk_size = progress_chunk_size(log, index, self.observer.event_filter());
-            let chunk = index..end.min(log.skip_folded_batches(index, chunk_size));
+            let chunk = index..end.min(chunk_end(log, index, self.observer.event_filter()));
             index = chunk.end;
             self.read_batches(chunk.clone());
             if !progress.advance(total_bytes(log, chunk)) {
@@ -338,6 +367,10 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 
     /// Reads batches that directly follow the last one read.
     pub(crate) fn read_batches(&mut self, batches: Range<usize>) {
+        if batches.contains(&0) && self.log.snapshot().is_some() && self.log.rewind().is_none() {
+            self.log.reading().count(|counts| counts.snapshot_loads += 1);
+        }
+
         let mut context = ReplayContext {
             log: self.log,
             batch: None,
@@ -364,6 +397,13 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     pub(crate) fn pause(mut self) -> (PausedPass, O) {
         self.replay.flush_repeats();
         (PausedPass { result: self.result, replay: self.replay }, self.observer)
+    }
+
+    /// A copy of the pass so far that a reading can keep.
+    pub(super) fn copy_without_log(&self) -> PausedPass {
+        let mut replay = self.replay.clone();
+        replay.switch_log(Log::placeholder());
+        PausedPass { result: self.result.clone(), replay }
     }
 
     /// Returns the state after also reading the batches from index `from_batch` on, filtered by
@@ -427,24 +467,26 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
             snapshot_tally,
             log_tally,
             newer_kafka_records,
+            is_as_read: false,
         };
         (state, self.observer)
     }
 }
 
-/// How many batches to read from `index` on before the next cancellation check.
-fn progress_chunk_size(log: &Log, index: usize, events: EventFilter) -> usize {
+/// Up to which batch to read from `index` on before the next cancellation check.
+pub(super) fn chunk_end(log: &Log, index: usize, events: EventFilter) -> usize {
     /// Snapshot batches can be 8 MiB each.
     const SNAPSHOT_CHUNK_BATCHES: usize = 16;
     const LOG_CHUNK_BATCHES: usize = 1024;
     // Only bulk reading gains from large chunks.
-    if events == EventFilter::All {
+    let count = if events == EventFilter::All {
         1
     } else if log.segment_batch_indexes().contains(&index) {
         LOG_CHUNK_BATCHES
     } else {
         SNAPSHOT_CHUNK_BATCHES
-    }
+    };
+    log.skip_folded_batches(index, count)
 }
 
 /// The total size of the batches in bytes.

@@ -28,7 +28,8 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanTime, counted};
-use crate::log::{BaseSnapshot, Batch, Log, LogOptions, Moment, Origin};
+use crate::log::reading::Part;
+use crate::log::{BaseSnapshot, Batch, Log, LogOptions, Moment, Origin, Rewind, RewindKey};
 use crate::source::RecordRef;
 use std::fmt;
 use std::path::Path;
@@ -280,6 +281,14 @@ pub fn longest_log(log: &Arc<Log>, until: Option<Offset>) -> Arc<Log> {
     Arc::clone(log)
 }
 
+/// The result of an undo, which may be that there is nothing to undo.
+struct UndoneRecords(Option<Arc<Rewind>>);
+
+impl Part for UndoneRecords {
+    type Key = RewindKey;
+    const CAPACITY: usize = 1;
+}
+
 /// Makes the replay of `log` begin with the oldest intact records that lead up to its snapshot.
 /// The log is unchanged if there are none, or if they contradict the snapshot.
 pub(crate) fn rewind(log: Log) -> Log {
@@ -287,9 +296,15 @@ pub(crate) fn rewind(log: Log) -> Log {
         return log;
     }
 
-    let undo = || undo::undo_records_before_snapshot(&log).map(Arc::new);
+    let reading = log.reading();
+    let undo = || {
+        reading.count(|counts| counts.undos += 1);
+        undo::undo_records_before_snapshot(&log).map(Arc::new)
+    };
     let found = match log.rewind_key() {
-        Some(key) => log.options().internal.scans.rewind(key, undo),
+        Some(key) => {
+            reading.get_or_build(key, || Some(UndoneRecords(undo()))).and_then(|it| it.0.clone())
+        }
         None => undo(),
     };
     match found {

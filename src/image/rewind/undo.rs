@@ -10,8 +10,8 @@ use crate::image::replay::context::ReplayResult;
 use crate::image::replay::repeats::Repeats;
 use crate::image::state_machine::broker_lists::list_set_by_change;
 use crate::image::{
-    DecodedRecord, Directories, Image, KRAFT_VERSION, NoObserver, Partition, PartitionView,
-    RecordResolver, ReplayPass,
+    DecodedRecord, Directories, Image, KRAFT_VERSION, Partition, PartitionView, RecordResolver,
+    ReplayPass,
 };
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER, ZkMigrationState, leader_recovery};
 use crate::kafka::configs::survives_kafka_replay;
@@ -92,8 +92,7 @@ struct Undo<'a> {
 
 impl<'a> Undo<'a> {
     fn from_snapshot(log: &'a Arc<Log>) -> Option<Self> {
-        let mut pass = ReplayPass::new(log, NoObserver);
-        pass.read_batches(0..log.segment_batch_indexes().start);
+        let pass = ReplayPass::after_snapshot(log);
         let snapshot_result = pass.result().clone();
         let state = pass.finish();
         if state.damage().next().is_some() || state.unbroken().is_none() {
@@ -153,7 +152,7 @@ impl<'a> Undo<'a> {
         self.unknowns.skipped_records = Arc::new(skipped);
 
         // The log keeps its base, so the base must not keep the log.
-        self.image.log = Arc::new(Log::empty().ok()?);
+        self.image.log = Log::placeholder();
         self.image.set_unknowns(Box::new(self.unknowns));
         let base =
             Base { image: self.image, result: self.snapshot_result, first_known: OnceLock::new() };

@@ -130,7 +130,7 @@ impl Log {
 
         let mut batch_table = BatchTable::new();
         batch_table.append(entries);
-        Some(Self { batch_table, ..self.clone() })
+        Some(Self { batch_table, file_versions: Vec::new(), ..self.clone() })
     }
 
     /// The batch before the last gap below `end`.

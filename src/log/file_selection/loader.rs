@@ -58,6 +58,7 @@ impl LogLoader {
             buffers: Arc::default(),
             _budget_lease: Arc::clone(&limits.lease),
             files: Vec::new(),
+            file_versions: Vec::new(),
             batch_table: BatchTable::new(),
             buffer_owners: ChunkedList::new(),
             ignored_files: Vec::new(),
@@ -118,8 +119,9 @@ impl LogLoader {
     fn scan(&mut self, path: &Path, is_growing: bool) -> Result<ScannedFile> {
         let Self { log, limits } = self;
         let LogOptions { mmap, internal, .. } = &log.options;
+        let scans = internal.reading.scans();
         let version = log.storage.version(path);
-        let earlier = version.and_then(|version| internal.scans.find(path, version));
+        let earlier = version.and_then(|version| scans.find(path, version));
 
         let buffer = if is_growing {
             open_growing(&log.buffers, path)?
@@ -130,12 +132,13 @@ impl LogLoader {
         };
 
         let known = earlier.as_ref().map_or(&[][..], |it| it.ranges_of(log.buffers.bytes(buffer)));
-        let file = internal.scans.scan(&log.buffers, buffer, path, limits, known);
+        let file = scans.scan(&log.buffers, buffer, path, limits, known);
         if file.is_over_budget {
             return Err(stop_at_limit(path));
         }
         if let Some(version) = version {
-            internal.scans.insert(&file, version, &log.storage);
+            scans.insert(&file, version, &log.storage);
+            log.file_versions.push((buffer, version));
         }
         Ok(file)
     }

@@ -26,6 +26,7 @@ use crate::base::problem::{Code, Defect, Severity};
 use crate::source::Storage;
 use loader::{LoadOutcome, LogLoader};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// How many times to list a directory when files vanish before they can be opened.
 pub(super) const MAX_READ_ATTEMPTS: u32 = 3;
@@ -40,6 +41,7 @@ impl Log {
     /// or the directory keeps changing. Also when there are segments, and the name of
     /// their snapshot has lost its offset.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
+        options.internal.reading.count(|counts| counts.opens += 1);
         if let Some(log) = options.usable_series().and_then(|series| series.open(path, options)) {
             let mut log = log?;
             log.options.internal.series.clone_from(&options.internal.series);
@@ -62,6 +64,11 @@ impl Log {
     pub(crate) fn empty() -> Result<Self> {
         let options = LogOptions::default();
         LogLoader::new(&Storage::Disk, Path::new(""), None, &options).finish(None, Vec::new())
+    }
+
+    /// Takes the place of the log in an image that a reading keeps, since that log holds the reading.
+    pub(crate) fn placeholder() -> Arc<Self> {
+        Arc::new(LogLoader::new(&Storage::Disk, Path::new(""), None, &LogOptions::default()).log)
     }
 
     /// Opens a log directory that has no metadata directory. The log is empty, or has what

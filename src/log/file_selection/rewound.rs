@@ -1,8 +1,8 @@
 //! A log whose replay begins before its snapshot. `image::rewind` works out the state there.
 
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
-use crate::log::{BatchHeader, FileKind, Log, TrustMode};
-use crate::source::{BufferId, RecordRef};
+use crate::log::{BatchHeader, FileKind, Log};
+use crate::source::{BufferId, FileVersion, RecordRef};
 use std::any::Any;
 use std::path::Path;
 use std::sync::Arc;
@@ -32,6 +32,8 @@ impl Rewind {
 #[derive(Debug, PartialEq)]
 pub(crate) struct RewindKey {
     files: Vec<(Arc<Path>, BufferId, usize)>,
+    /// Not of the last segment, to which a running node keeps appending.
+    versions: Vec<Option<FileVersion>>,
     last_batch: (usize, Position, BatchHeader),
     defect_count: usize,
 }
@@ -89,19 +91,16 @@ impl Log {
 
     /// `None` if its handles depend on more than its files, so that no other log can share them.
     pub(crate) fn rewind_key(&self) -> Option<RewindKey> {
-        let has_compressed_batches = self.buffer_owners.len() > self.files.len();
-        if has_compressed_batches
-            || !self.uses_only_builtin_schemas()
-            || self.options.internal.overlay.is_some()
-            || self.options.trust != TrustMode::VerifiedOnly
-        {
+        if !self.has_reproducible_handles() {
             return None;
         }
 
         let last = self.trusted_batch_at(self.first_applied_offset.plus(-1))?;
+        let (_, finished_files) = self.files.split_last()?;
         let files = self.files.iter();
         Some(RewindKey {
             files: files.map(|it| (it.path.clone(), it.buffer, it.batch_indexes.start)).collect(),
+            versions: finished_files.iter().map(|it| self.version_of(it.buffer)).collect(),
             last_batch: (last.index, last.position(), last.header),
             defect_count: self.defects.stored().len(),
         })

@@ -70,7 +70,7 @@ impl ReplacedReplica {
 }
 
 /// What the records show of the brokers' log directories, and of the replicas that changed theirs.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct DirectoryHistory {
     registered: BTreeMap<i32, Vec<Uuid>>,
     candidates: BTreeMap<ReplicaKey, ReplacedReplica>,

@@ -164,24 +164,23 @@ fn replay(
     args: &HistoryArgs,
     options: &HistoryOptions,
     log: &Arc<Log>,
-) -> (State, ClusterHistory, Vec<Row>) {
+) -> (State, Arc<ClusterHistory>, Vec<Row>) {
+    let shows_state_at_start =
+        args.format == HistoryFormat::Text && !args.intervals && !args.query.is_used();
+    let (Some(object), true) = (&args.object, shows_state_at_start) else {
+        let (state, history) = ClusterHistory::replay_with_state(log, options, &())
+            .expect("nothing cancels without a progress reporter");
+        return (state, history, Vec::new());
+    };
+
     let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
-    let mut state_at_start = Vec::new();
-    if let Some(object) = &args.object
-        && args.format == HistoryFormat::Text
-        && !args.intervals
-        && !args.query.is_used()
-    {
-        let (first_batch, _) = log.split_batches_at_offset(options.bounds.last_offset_before(log));
-        pass.read_batches(0..first_batch);
-        state_at_start =
-            describe_state_at_start(&object.selector, pass.replay().image(), options, args.verbose);
-        pass.read_batches(first_batch..log.batch_count());
-    } else {
-        pass.read_all();
-    }
+    let (first_batch, _) = log.split_batches_at_offset(options.bounds.last_offset_before(log));
+    pass.read_batches(0..first_batch);
+    let state_at_start =
+        describe_state_at_start(&object.selector, pass.replay().image(), options, args.verbose);
+    pass.read_batches(first_batch..log.batch_count());
     let (state, recorder) = pass.finish_with_observer();
-    (state, recorder.finish(), state_at_start)
+    (state, Arc::new(recorder.finish()), state_at_start)
 }
 
 impl Report<'_> {

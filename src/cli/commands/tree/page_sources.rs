@@ -74,6 +74,7 @@ impl<'a> PageSources<'a> {
         let derived = &self.derived;
         let secrets = ctx.flags.secrets_mode();
         let wanted = if self.is_for_all_objects { None } else { Some(subjects) };
+        derived.state().offer_to_reading();
         let (mut findings, history) = side_by_side(
             || find_problems(path, ctx),
             || build_history_index_for(derived, wanted, secrets),

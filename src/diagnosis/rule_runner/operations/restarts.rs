@@ -5,7 +5,7 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 
 /// For each node that was restarted within the log, the last registration of its previous process.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct EarlierRegistrations {
     pub(super) brokers: BTreeMap<i32, RecordRef>,
     pub(super) controllers: BTreeMap<i32, RecordRef>,

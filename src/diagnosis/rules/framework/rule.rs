@@ -141,7 +141,7 @@ pub enum Check {
 pub(crate) type ConsequencePredicate = (ConsequenceKind, fn(&PartitionContext<'_>) -> bool);
 
 /// The changes that a [`Check::Log`] asked for.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct CollectedChanges {
     /// The first ones with their records, oldest first.
     pub changes: Vec<(RecordRef, Change)>,

@@ -11,7 +11,7 @@ use crate::model::effective_configs::UnseenConfigs;
 use crate::source::RecordRef;
 use foldhash::HashMap;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(in crate::history::events) struct PossibleRefusalTracker {
     /// The last one is open for as long as `open_count` is above zero.
     periods: Vec<PossibleRefusal>,

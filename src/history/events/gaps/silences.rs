@@ -12,7 +12,7 @@ use std::collections::BinaryHeap;
 
 /// The pauses of the current leader. Each has its own metadata.max.idle.interval.ms, so only its
 /// own idle records show whether a pause is unusual.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(in crate::history::events) struct SilenceTracker {
     epoch: Epoch,
     last_idle_record: Option<Timestamp>,

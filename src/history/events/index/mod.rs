@@ -38,7 +38,7 @@ pub struct HistoryIndex {
 }
 
 /// What a recorder collects for an index.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct IndexEntries {
     steps_by_topic: HashMap<Uuid, Vec<Step>>,
 }

@@ -33,7 +33,7 @@ use std::sync::Arc;
 const UNKNOWN_LEADER: NodeId = NodeId(i32::MAX);
 
 /// What the records so far have shown of the partitions that the image lacks, wholly or in part.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct UnseenPartitions {
     fields: HashMap<(Uuid, i32), KnownFields>,
     /// The broker records of the batch with this index.

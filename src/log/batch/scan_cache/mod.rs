@@ -1,9 +1,8 @@
 //! Remembers the batches that were decoded, so that no range of a log is decoded twice.
 //!
-//! A command opens one log several times: from its newest snapshot for the state, from its oldest
-//! for the history, and at other offsets. The other nodes have the same batches, in segments that
-//! begin elsewhere. So a file is remembered as a list of [`SharedRange`]s. A new file is compared
-//! with the known ones, once, and only the bytes that none of them has are decoded.
+//! A log is opened several times, and the other nodes have the same batches, in segments that begin
+//! elsewhere. So a file is remembered as a list of [`SharedRange`]s. A new file is compared with the
+//! known ones, once, and only the bytes that none of them has are decoded.
 
 mod blocks;
 mod change_table;
@@ -16,7 +15,6 @@ pub(crate) use shared_range::SharedRange;
 
 use super::header::{BatchHeader, parse_offset_size_magic};
 use super::scan::ScannedFile;
-use crate::log::file_selection::rewound::{Rewind, RewindKey};
 use crate::source::{Bytes, FileVersion, Storage};
 use std::cell::OnceCell;
 use std::collections::VecDeque;
@@ -34,20 +32,11 @@ const MAX_FILES: usize = 2048;
 /// For all files together. That is 20 MiB.
 const MAX_DECODED_ENTRIES: usize = 1 << 19;
 
-/// The files that were scanned while a command runs.
-#[derive(Clone, Default)]
-pub struct ScanCache {
+/// The files that a reading has scanned.
+#[derive(Default)]
+pub(crate) struct ScanCache {
     /// The oldest first.
-    scans: Arc<Mutex<VecDeque<Arc<CachedScan>>>>,
-    last_rewind: Arc<Mutex<Option<CachedRewind>>>,
-}
-
-type CachedRewind = (RewindKey, Option<Arc<Rewind>>);
-
-impl std::fmt::Debug for ScanCache {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ScanCache").finish_non_exhaustive()
-    }
+    scans: Mutex<VecDeque<Arc<CachedScan>>>,
 }
 
 /// The batches of a file that are intact and uncompressed. Any others have defects or buffers that
@@ -111,24 +100,6 @@ impl References {
 }
 
 impl ScanCache {
-    /// The result of `undo`, which is not called again while the key stays the same.
-    pub(crate) fn rewind(
-        &self,
-        key: RewindKey,
-        undo: impl FnOnce() -> Option<Arc<Rewind>>,
-    ) -> Option<Arc<Rewind>> {
-        let lock = || self.last_rewind.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((last_key, rewind)) = &*lock()
-            && *last_key == key
-        {
-            return rewind.clone();
-        }
-
-        let rewind = undo();
-        *lock() = Some((key, rewind.clone()));
-        rewind
-    }
-
     /// The scan of this version of a file. One that has grown may have changed anywhere.
     pub(crate) fn find(&self, path: &Path, version: FileVersion) -> Option<Arc<CachedScan>> {
         let scans = self.lock();
