@@ -240,8 +240,11 @@ impl Topics {
             for (name, ..) in all.iter_mut().filter(|(name, ..)| is_short(name)) {
                 (*name, rest) = rest.split_at(name.len());
             }
+            // Legal names are ASCII, where Java's order is that of the bytes.
+            let is_ascii = all.iter().all(|(name, ..)| name.is_ascii());
             all.par_sort_unstable_by(|(a, x, _), (b, y, _)| {
-                java_cmp(a, b).then_with(|| x.java_cmp(y))
+                let by_name = if is_ascii { a.cmp(b) } else { java_cmp(a, b) };
+                by_name.then_with(|| x.java_cmp(y))
             });
             all.into_iter().map(|(.., slot)| slot).collect()
         });
