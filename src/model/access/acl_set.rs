@@ -14,18 +14,30 @@ use std::sync::Arc;
 // Kafka: MetadataVersion.isCidrAclSupported.
 const MIN_LEVEL_FOR_RANGES: i16 = 32;
 
-/// Where the ACLs of each name are among all.
-type SectionsByName = HashMap<Arc<str>, Range<usize>>;
+/// An index into the patterns of a set.
+type PatternIndex = usize;
 
-/// ACLs sorted by resource, principal and host. A lookup costs a hash for each length of prefix
-/// that is in use. Clones share the ACLs.
+type PatternsByName = HashMap<Arc<str>, PatternIndex>;
+
+/// The ACLs that have the same resources.
+#[derive(Debug)]
+struct Pattern {
+    /// Where they are among all.
+    acls: Range<usize>,
+    /// The longest prefix that covers them.
+    parent: Option<PatternIndex>,
+}
+
+/// ACLs sorted by resource, principal and host. A lookup costs at most a hash for each length of
+/// prefix that is in use. Clones share the ACLs.
 #[derive(Clone, Debug, Default)]
 pub struct AclSet {
     sorted: Arc<Vec<Acl>>,
+    patterns: Arc<Vec<Pattern>>,
     /// Indexes into `sorted`.
     by_principal: Arc<HashMap<Principal, Vec<usize>>>,
     /// By the type, and whether a name is that of a single resource.
-    by_resources: Arc<BTreeMap<(AclResourceType, bool), SectionsByName>>,
+    by_resources: Arc<BTreeMap<(AclResourceType, bool), PatternsByName>>,
     name_prefix_lengths: BTreeSet<usize>,
     host_prefix_lengths: BTreeSet<u8>,
     /// Whether the brokers match CIDR ranges.
@@ -54,13 +66,13 @@ impl AclSet {
         sort(&mut sorted);
 
         let mut set = Self { supports_ranges, ..Self::default() };
-        let mut by_resources = BTreeMap::<_, SectionsByName>::new();
-        let mut start = 0;
-        for section in sorted.chunk_by(have_same_resources) {
-            let Resources { resource_type, name, is_single } = &section[0].scope.resources;
-            let sections = by_resources.entry((*resource_type, *is_single)).or_default();
-            sections.insert(Arc::clone(name), start..start + section.len());
-            start += section.len();
+        let patterns = find_patterns(&sorted);
+        let mut by_resources = BTreeMap::<_, PatternsByName>::new();
+        for (index, pattern) in patterns.iter().enumerate() {
+            let Resources { resource_type, name, is_single } =
+                &sorted[pattern.acls.start].scope.resources;
+            let by_name = by_resources.entry((*resource_type, *is_single)).or_default();
+            by_name.insert(Arc::clone(name), index);
             if !is_single {
                 set.name_prefix_lengths.insert(name.len());
             }
@@ -75,6 +87,7 @@ impl AclSet {
         }
         Self {
             sorted: Arc::new(sorted),
+            patterns: Arc::new(patterns),
             by_principal: Arc::new(by_principal),
             by_resources: Arc::new(by_resources),
             ..set
@@ -88,7 +101,8 @@ impl AclSet {
 
     /// The resources of each pattern, with its ACLs, in order.
     pub(crate) fn by_pattern(&self) -> impl Iterator<Item = (&Resources, &[Acl])> {
-        self.sorted.chunk_by(have_same_resources).map(|acls| (&acls[0].scope.resources, acls))
+        let sections = self.patterns.iter().map(|pattern| &self.sorted[pattern.acls.clone()]);
+        sections.map(|acls| (&acls[0].scope.resources, acls))
     }
 
     /// The ACLs with exactly this principal.
@@ -109,22 +123,32 @@ impl AclSet {
 
     /// The ACLs of each pattern that covers `resources`, the widest pattern first.
     fn sections(&self, resources: &Resources) -> Vec<&[Acl]> {
-        let section = |name: &str, is_single: bool| {
-            let range = self.by_resources.get(&(resources.resource_type, is_single))?.get(name)?;
-            Some(&self.sorted[range.clone()])
-        };
-
         let mut sections = Vec::new();
-        let shortest = usize::from(resources.escapes_wildcard());
-        for &length in self.name_prefix_lengths.range(shortest..=resources.name.len()) {
-            if let Some(prefix) = resources.name.get(..length) {
-                sections.extend(section(prefix, false));
-            }
+        let mut next = self.find_narrowest_pattern(resources);
+        while let Some(index) = next {
+            let pattern = &self.patterns[index];
+            sections.push(&self.sorted[pattern.acls.clone()]);
+            next = pattern.parent;
         }
-        if resources.is_single {
-            sections.extend(section(&resources.name, true));
+        if resources.escapes_wildcard() {
+            sections.pop_if(|widest| widest[0].scope.resources.name.is_empty());
         }
+        sections.reverse();
         sections
+    }
+
+    fn find_narrowest_pattern(&self, resources: &Resources) -> Option<PatternIndex> {
+        let Resources { resource_type, name, is_single } = resources;
+        if *is_single
+            && let Some(singles) = self.by_resources.get(&(*resource_type, true))
+            && let Some(index) = singles.get(name)
+        {
+            return Some(*index);
+        }
+
+        let prefixes = self.by_resources.get(&(*resource_type, false))?;
+        let mut lengths = self.name_prefix_lengths.range(..=name.len()).rev();
+        lengths.find_map(|length| prefixes.get(name.get(..*length)?).copied())
     }
 
     /// The ACLs that apply to every request of a scope, in runs with the same scope. `sections` are
@@ -269,6 +293,29 @@ fn sort(acls: &mut [Acl]) {
             (a.scope.hosts, &a.binding, a.record).cmp(&(b.scope.hosts, &b.binding, b.record))
         });
     }
+}
+
+fn find_patterns(sorted: &[Acl]) -> Vec<Pattern> {
+    let mut patterns = Vec::new();
+    let mut start = 0;
+    // A prefix sorts right before what it covers, so those that cover a pattern form a stack.
+    let mut prefixes: Vec<(&Resources, PatternIndex)> = Vec::new();
+    for (index, acls) in sorted.chunk_by(have_same_resources).enumerate() {
+        let resources = &acls[0].scope.resources;
+        while let Some((prefix, _)) = prefixes.last()
+            && !(prefix.resource_type == resources.resource_type && prefix.covers(resources))
+        {
+            prefixes.pop();
+        }
+
+        let parent = prefixes.last().map(|(_, index)| *index);
+        patterns.push(Pattern { acls: start..start + acls.len(), parent });
+        start += acls.len();
+        if !resources.is_single {
+            prefixes.push((resources, index));
+        }
+    }
+    patterns
 }
 
 fn have_same_resources(one: &Acl, other: &Acl) -> bool {

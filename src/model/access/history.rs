@@ -4,6 +4,7 @@ use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, AuthorizerSettings, Deciders, Period, Scope};
 use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
+use crate::base::sort::sorted_by_key;
 use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
     Broker, Change, EventFilter, FieldSet, Image, NoObserver, Observer, PartialChange, PausedPass,
@@ -15,6 +16,7 @@ use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::EventTime;
 use crate::record::{AccessControlEntryRecord, MetadataRecord, RegisterBrokerRecord};
 use crate::source::RecordRef;
+use foldhash::HashMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -159,7 +161,7 @@ struct AccessRecorder<'a> {
     last_offset: Offset,
     supports_ranges: bool,
     /// Each with its record and its start. Most are also in the state, which has them decoded.
-    current_acls: BTreeMap<Uuid, (RecordRef, Option<EventTime>)>,
+    current_acls: HashMap<Uuid, (RecordRef, Option<EventTime>)>,
     removed_acls: Vec<Acl>,
     brokers_without_authorizer: BTreeSet<i32>,
     periods_without_authorizer: Vec<Period>,
@@ -173,7 +175,7 @@ impl<'a> AccessRecorder<'a> {
             log,
             last_offset,
             supports_ranges,
-            current_acls: BTreeMap::new(),
+            current_acls: HashMap::default(),
             removed_acls: Vec::new(),
             brokers_without_authorizer: BTreeSet::new(),
             periods_without_authorizer: Vec::new(),
@@ -279,7 +281,8 @@ impl<'a> AccessRecorder<'a> {
         if let Some(unknowns) = image.unknowns() {
             self.current_acls.retain(|id, _| !unknowns.objects().contains_key(&Key::Acl(*id)));
         }
-        for (record, since) in std::mem::take(&mut self.current_acls).into_values() {
+        for (_, (record, since)) in sorted_by_key(std::mem::take(&mut self.current_acls), |it| it.0)
+        {
             acls.extend(self.read_ended_acl(record, since, Some(by_end(image))));
         }
         acls

@@ -1,13 +1,16 @@
 //! Laws on random histories of ACLs.
 
-use crate::support::builder::state;
+use crate::support::builder::{acl, state};
 use crate::support::random_acls::{ADDRESSES, Request, random_acl_history, random_settings};
 use crate::support::random_history::random::Random;
 use crate::support::sweep;
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::{Comparison, RiskCode, Selection};
+use kraftlens::internal::kafka::codes::{AclOperation, AclResourceType};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::model::access::{
-    AccessFilter, AccessHistory, Authorizer, Hosts, Permission, Reason, Right, Scope,
+    AccessFilter, AccessHistory, Authorizer, Hosts, Permission, Principal, Reason, Resources,
+    Right, Scope,
 };
 
 fn seeds() -> std::ops::Range<u64> {
@@ -84,6 +87,32 @@ fn periods_of_rights_match_the_decisions_at_every_offset() {
                     assert_eq!(listed, expected, "seed {seed}, offset {offset}: {request:?}");
                 }
             }
+        }
+    }
+}
+
+/// The index finds an ACL behind any number of narrower prefixes, and none beside them.
+#[test]
+fn nested_patterns_each_cover_their_own_names() {
+    let names = ["a", "aa", "aab", "ab", "abb", "abc", "b", "ba"];
+    let mut patterns = vec![("*", 3)];
+    patterns.extend(["a", "aab", "ab", "abb", "ba"].map(|prefix| (prefix, 4)));
+    patterns.extend(["aa", "ab", "b"].map(|name| (name, 3)));
+    let user = |n: u8| format!("User:{n}");
+    let mut records = Vec::new();
+    for (n, pattern) in (1..).zip(&patterns) {
+        records.push(acl(Uuid([n; 16]), *pattern, (&user(n), "*"), 3, 3));
+    }
+    let authorizer = Authorizer::new(state(&records).image(), &[]);
+
+    for (n, &(pattern, kind)) in (1..).zip(&patterns) {
+        for name in names {
+            let mut scope = Scope::from(Resources::single(AclResourceType::TOPIC, name));
+            scope.principal = Principal::new(&user(n));
+            let expected =
+                pattern == "*" || pattern == name || (kind == 4 && name.starts_with(pattern));
+            let decision = authorizer.decide(&scope, AclOperation::READ);
+            assert_eq!(decision.is_allowed, expected, "{name} under {pattern} of type {kind}");
         }
     }
 }
