@@ -94,7 +94,7 @@ struct CheckReport<'a> {
 
 impl<'a> CheckRequest<'a> {
     fn new(command: CheckCommand, check_args: &'a CheckArgs, ctx: &Context) -> Self {
-        let options = DiagnoseOptions {
+        let mut options = DiagnoseOptions {
             always_reads_every_record: command == CheckCommand::Verify,
             lists_disproved: check_args.verbose && command != CheckCommand::Info,
             ..DiagnoseOptions::default()
