@@ -50,12 +50,16 @@ impl DiffQuestion<'_, '_> {
         }
 
         let changes = counted(Thousands(totals.changes), "change", "changes");
-        let uncounted = Thousands(totals.unrated_object_count());
-        let found = if totals.changes == 0 {
-            format!("{} not fully known", counted(uncounted, "change that is", "changes that are"))
-        } else if !totals.unrated.is_empty() {
-            let more = counted(uncounted, "more that is", "more that are");
-            format!("{changes}, and {more} not fully known")
+        let uncounted = totals.unrated_object_count();
+        if totals.changes == 0 {
+            let found = counted(Thousands(uncounted), "change that is", "changes that are");
+            return format!("Found {found} not fully known.");
+        }
+
+        // The risks count the others.
+        let found = if uncounted > 0 {
+            let others = if uncounted == 1 { "another that is" } else { "others that are" };
+            format!("{changes}, and {others} not fully known")
         } else if self.may_lack_changes() {
             format!("{changes} in what could be compared")
         } else {

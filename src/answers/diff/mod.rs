@@ -275,10 +275,10 @@ impl DiffAnswer {
         let unrated = &self.totals.unseen.unrated;
         let mut lines = Vec::new();
         if unrated.count > 0 && !self.has_reason(CaveatCode::UnknownConfigs) {
-            let changes = counted(Thousands(unrated.count), "change", "changes");
+            let lead = self.introduce_unrated(unrated.count, "change", "changes");
             let configs = unrated.configs.of_level();
             let keys = join_and(configs.to_merged().keys());
-            let mut line = format!("Unrated: {changes} whose risk depends on the nodes' {keys}.");
+            let mut line = format!("{lead} the nodes' {keys}.");
             // The note on a conditional failure has the cure, but only the keys that it rests on.
             if !self.is_conditional {
                 line += &format!(" {}.", describe_cure(&configs));
@@ -295,7 +295,7 @@ impl DiffAnswer {
             return None;
         }
 
-        let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
+        let lead = self.introduce_unrated(totals.unrated_object_count(), "object", "objects");
         let cause = if totals.are_unrated_only_by_masks() {
             "masked values. Compare unmasked files instead"
         } else if self.has_unknown_past && self.has_reason(CaveatCode::UnknownPast) {
@@ -308,7 +308,15 @@ impl DiffAnswer {
         } else {
             "the brokers' static configs. Include a broker's server.properties for both states"
         };
-        Some(format!("Unrated: {objects} whose risk depends on {cause}."))
+        Some(format!("{lead} {cause}."))
+    }
+
+    /// The headline counts all unrated changes, so only a part of them needs a count.
+    fn introduce_unrated(&self, count: u64, singular: &str, plural: &str) -> String {
+        if self.totals.unseen.unrated.count == 0 || self.totals.unrated.is_empty() {
+            return "Unrated: the risk depends on".to_owned();
+        }
+        format!("Unrated: {} whose risk depends on", counted(Thousands(count), singular, plural))
     }
 
     /// Whether a note says what would settle the unknown configs, so that no line has to.

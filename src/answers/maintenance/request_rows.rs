@@ -44,7 +44,8 @@ pub(crate) fn ignored_config_rows(preflight: &Preflight) -> Vec<StepRow> {
 /// The notes that matter for the decision.
 pub(crate) fn important_note_rows(preflight: &Preflight) -> Vec<StepRow> {
     let important = preflight.notes.iter().filter(|note| note.is_important());
-    important.map(|note| StepRow::note(&note.message).with_emphasis(Emphasis::Warning)).collect()
+    let rows = important.map(|note| StepRow::note(&note.brief_message()));
+    rows.map(|row| row.with_emphasis(Emphasis::Warning)).collect()
 }
 
 /// A row for each refused value, with all nodes that have it.

@@ -99,8 +99,11 @@ impl RequestReview {
         if !preflight.configs.files.is_empty() {
             rows.push(StepRow::new("Checked", join_and(&preflight.configs.files)));
         }
-        let notes = preflight.notes.iter().filter(|note| !note.is_important());
-        rows.extend(notes.map(|note| StepRow::note(&note.message)));
+        for note in &preflight.notes {
+            if !note.is_important() || note.brief_message() != note.message {
+                rows.push(StepRow::note(&note.message));
+            }
+        }
         Some(RequestDetails { features, rows })
     }
 }

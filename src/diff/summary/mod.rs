@@ -1,6 +1,7 @@
 //! Groups changes into rows, if they differ at most in broker IDs, partition numbers or a name.
 
 mod names;
+mod namesakes;
 
 pub(super) use names::has_foldable_name;
 
@@ -233,7 +234,12 @@ impl<'a> SummaryBuilder<'a> {
         self.flush_resize();
         let is_about_nodes = node_id(&difference.id).is_some();
         let class = GroupClass { is_about_nodes, ..self.class(kind, action, change.worst_risk()) };
-        self.add_to_group(class, Message::text(self.describer.describe(change)), change);
+        let mut message = self.describer.describe(change);
+        // The row has the ACL, which the details of this risk only spell out again.
+        if let Some(risk) = change.conditional_risk().filter(|it| it.code == RiskCode::AclWidened) {
+            message = message.replacen(&risk.reason, risk.code.reason(), 1);
+        }
+        self.add_to_group(class, Message::text(message), change);
     }
 
     fn track_resize(&mut self, change: &AssessedDifference, number: i32) {
@@ -360,6 +366,9 @@ impl<'a> SummaryBuilder<'a> {
         }
 
         let mut rows = Vec::from_iter(listed.into_iter().flat_map(Group::into_rows));
+        if self.is_unrated {
+            rows = namesakes::join_namesakes(rows);
+        }
         let rank = |row: &SummaryRow| (level_rank(row.risk), row.is_folded());
         sort_by(&mut rows, |a, b| {
             rank(a).cmp(&rank(b)).then_with(|| a.section().cmp(&b.section()))

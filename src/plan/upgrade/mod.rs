@@ -470,7 +470,7 @@ impl Preflight {
                 "the log has draft records that no release up to {NEWEST_RELEASE} can read, so the \
                  nodes must stay on a build that has the draft"
             );
-            self.notes.push(Note { name: "draft-records", message });
+            self.notes.push(Note::new("draft-records", message));
         }
     }
 
@@ -495,7 +495,7 @@ impl Preflight {
              like the voters instead",
             join_with_noun("controller", &affected)
         );
-        self.notes.push(Note { name: "new-or-retired", message });
+        self.notes.push(Note::new("new-or-retired", message));
     }
 
     /// Adds what breaks although Kafka accepts the request, with the steps that prevent it.

@@ -5,7 +5,7 @@ use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::supported_range;
 use super::request::{FeatureChange, Request};
 use super::static_configs::StaticConfigCheck;
-use crate::base::text::{Thousands, join_and, join_examples, join_with_noun};
+use crate::base::text::{Detail, ShortForm, Thousands, join_and, join_with_noun};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
@@ -28,9 +28,21 @@ pub(crate) struct Note {
     /// The message, as one sentence.
     #[serde(rename = "summary")]
     pub message: String,
+    /// How a page shortens a list in the message.
+    #[serde(skip)]
+    pub short_form: Option<ShortForm>,
 }
 
 impl Note {
+    pub(crate) fn new(name: &'static str, message: String) -> Self {
+        Self { name, message, short_form: None }
+    }
+
+    /// The message beside the answer.
+    pub(crate) fn brief_message(&self) -> String {
+        Detail::Brief.shorten(self.message.clone(), &self.short_form)
+    }
+
     /// Whether it may affect the operator's next step.
     pub(crate) fn is_important(&self) -> bool {
         matches!(
@@ -62,7 +74,7 @@ pub(crate) fn note_on_log_dirs(
          it to 3.7 before you move beyond Kafka 3.7; until then, later releases log an error at \
          every start"
     );
-    Some(Note { name: "several-log-dirs", message })
+    Some(Note::new("several-log-dirs", message))
 }
 
 /// Warns of brokers that list other voters than a static quorum has. Kafka does not look at that.
@@ -89,7 +101,7 @@ pub(crate) fn note_on_broker_voters(image: &Image, files: &[ServerProperties]) -
         join_with_noun("broker", &brokers),
         join_and(&voters)
     );
-    Some(Note { name: "broker-voters", message })
+    Some(Note::new("broker-voters", message))
 }
 
 /// No file shows a node's JVM properties, so this can only be a note.
@@ -99,7 +111,7 @@ pub(crate) fn note_on_oauth(configs: &StaticConfigCheck) -> Option<Note> {
          -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URL,... to KAFKA_OPTS",
         configs.oauth_url_key?
     );
-    Some(Note { name: "oauth-url", message })
+    Some(Note::new("oauth-url", message))
 }
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.
@@ -113,7 +125,7 @@ pub(crate) fn collect_notes(
     variants: &[KafkaVariant],
 ) -> Vec<Note> {
     let mut all = Vec::new();
-    let mut add = |name, message| all.push(Note { name, message });
+    let mut add = |name, message| all.push(Note::new(name, message));
     let current_level = MetadataVersionText(cluster.metadata_version.unwrap_or(0));
     let (min, max) = supported_range(&cluster.active_controller.supported_ranges, METADATA_VERSION);
     if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {
@@ -149,15 +161,13 @@ pub(crate) fn collect_notes(
     }
     for change in &request.changes {
         let feature = change.feature.as_str();
-        if let Some(message) = describe_ignored_configs(image, cluster, change) {
-            add("ignored-dynamic-config", message);
-        }
+        all.extend(note_on_ignored_configs(image, cluster, change));
         if feature == METADATA_VERSION
             && change.level >= FIRST_4X_LEVEL
             && change.kind == UpgradeType::Upgrade
             && let Some(message) = describe_invalid_topic_configs(image)
         {
-            add("refused-topic-config", message);
+            all.push(Note::new("refused-topic-config", message));
         }
         if feature != METADATA_VERSION
             && features::feature(feature).is_none()
@@ -166,7 +176,7 @@ pub(crate) fn collect_notes(
             let message = format!(
                 "no known release has {feature}: this build of Kafka may behave differently"
             );
-            add("unknown-feature", message);
+            all.push(Note::new("unknown-feature", message));
         }
     }
     all.extend(candidate_levels_note(cluster, request, variants));
@@ -174,11 +184,11 @@ pub(crate) fn collect_notes(
 }
 
 /// The dynamic configs that stop having an effect on the way from Kafka 3 to Kafka 4.
-fn describe_ignored_configs(
+fn note_on_ignored_configs(
     image: &Image,
     cluster: &ClusterFeatures,
     change: &FeatureChange,
-) -> Option<String> {
+) -> Option<Note> {
     let reaches_kafka_4 = change.feature == METADATA_VERSION
         && change.level >= FIRST_4X_LEVEL
         && cluster.level(METADATA_VERSION) < FIRST_4X_LEVEL;
@@ -215,7 +225,9 @@ fn describe_ignored_configs(
     if ignored.is_empty() {
         return None;
     }
-    Some(format!("Kafka {release} ignores these dynamic configs: {}", join_examples(&ignored)))
+    let list = ShortForm::of_names(&ignored);
+    let message = format!("Kafka {release} ignores these dynamic configs: {}", list.full());
+    Some(Note { name: "ignored-dynamic-config", message, short_form: Some(list) })
 }
 
 fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
@@ -264,5 +276,5 @@ fn candidate_levels_note(
         levels::NEXT_RELEASE,
         others.join(", ")
     );
-    (!others.is_empty()).then_some(Note { name: "level-open", message })
+    (!others.is_empty()).then_some(Note::new("level-open", message))
 }

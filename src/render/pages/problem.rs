@@ -15,7 +15,7 @@ use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, Impact, Scope, describe_consequence, describe_consequences};
 use crate::log::{FileKind, METADATA_DIR};
 use crate::plan::{Assessment, Safety};
-use crate::render::{Page, Row, Tone};
+use crate::render::{Block, Page, Row, Tone};
 use itertools::Itertools as _;
 use std::path::Path;
 
@@ -181,17 +181,32 @@ impl Page {
                     || !self.has_step(&describe_advice(assessment, index, advice, detail))
             });
             rows.extend(fix_note_rows(assessment, index));
-            rows.extend(help_rows(assessment, index, fixes, detail));
+            let mut help = help_rows(assessment, index, fixes, detail);
+            help.retain(|row| *row != original_files_row() || !self.has_row(row));
+            rows.extend(if self.ends_with_advice(&help) { vec![same_advice_row()] } else { help });
             if !is_verbose {
                 rows.extend(last_resort_row(assessment, index).filter(|row| !self.has_row(row)));
             }
         }
-
-        let condition = original_files_row();
-        if self.has_row(&condition) {
-            rows.retain(|row| *row != condition);
-        }
         self.rows(rows);
+    }
+
+    /// Whether the problem above has the same advice, which is too long to read twice.
+    fn ends_with_advice(&self, help: &[Row]) -> bool {
+        const MAX_REPEATED_LEN: usize = 120;
+        let mut earlier = self.blocks.iter().rev().filter_map(|block| match block {
+            Block::Rows(_, rows) => Some(rows),
+            _ => None,
+        });
+        let Some(above) = earlier.find(|rows| !rows.ends_with(&[same_advice_row()])) else {
+            return false;
+        };
+
+        // Further steps above would seem to apply too.
+        let is_help = |row: &&Row| row.label == "help:";
+        help.iter().map(|row| row.text.len()).sum::<usize>() > MAX_REPEATED_LEN
+            && above.ends_with(help)
+            && above.iter().filter(is_help).count() == help.iter().filter(is_help).count()
     }
 
     /// `error[broker-down]: broker 2 has been down since ...`
@@ -280,8 +295,22 @@ impl Assessment {
                 list = loss_rows(self, LOSS_IF_FORCED);
             }
         }
-        rows.extend(list);
+        if verbose || !self.is_loss_stated_by(shown) {
+            rows.extend(list);
+        }
         rows
+    }
+
+    /// Whether only messages are lost, and one of the `shown` causes has counted them all.
+    fn is_loss_stated_by(&self, shown: &[(usize, &Cause)]) -> bool {
+        let causes = &self.diagnosis.causes;
+        let counts = Vec::from_iter(causes.iter().filter_map(Cause::lost_messages));
+        let shown_counts = shown.iter().filter_map(|(_, cause)| cause.lost_messages());
+        self.loses_only_messages()
+            && self.plan.safety == Safety::DoNotStart
+            && self.diagnosis.outcome.quorum.has_majority != Some(false)
+            && shown_counts.count() == counts.len()
+            && counts.iter().filter(|count| **count > 0).count() == 1
     }
 }
 
@@ -290,6 +319,10 @@ impl Assessment {
 fn may_be_said_once(assessment: &Assessment, (fix, _): &ShownFix<'_>, has_start: bool) -> bool {
     let is_for_all = assessment.plan.backup.as_ref().is_some_and(|it| it.action == fix.action);
     fix.is_precaution() && (!has_start || is_for_all)
+}
+
+fn same_advice_row() -> Row {
+    Row::prose("help:", "The advice above applies here too.")
 }
 
 fn sentence_row(text: impl AsRef<str>) -> Row {

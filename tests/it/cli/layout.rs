@@ -223,6 +223,92 @@ fn a_step_names_every_broker_that_it_acts_on() {
     assert_shows(&page, "restart brokers 1, 3, 5, 7, 9 and 11.");
 }
 
+/// Broker 100 is down, and these partitions of each topic are being moved to it from broker 1.
+fn write_stalled_reassignment(dir: &Path, topic_count: u8, partitions: &[i32]) {
+    let broker = |id| builder::broker(id, 0, 33, "a", &[]);
+    let mut records = vec![feature("metadata.version", 21), broker(1), broker(100)];
+    for number in 0..topic_count {
+        let mut id = Uuid([7; 16]);
+        id.0[0] = number;
+        records.push(topic(&format!("orders.{number}"), id));
+        for index in 0..=partitions[partitions.len() - 1] {
+            records.push(partition(id, index, &[1]));
+        }
+        for &index in partitions {
+            let change = builder::partition_change(index).set("TopicId", id);
+            records.push(change.set("Replicas", vec![1, 100]).set("AddingReplicas", vec![100]));
+        }
+    }
+    records.push(record("FenceBrokerRecord", 0).set("Id", 100).set("Epoch", 10i64));
+
+    let mut log = builder::LogBuilder::default();
+    log.append(builder::WRITE_TIME, &records);
+    let later = kraftlens::Timestamp(builder::WRITE_TIME.0 + 3_600_000);
+    log.append(later, &[record("NoOpRecord", 0)]);
+    log.write(dir);
+}
+
+#[test]
+fn a_step_names_every_partition_whose_reassignment_it_cancels() {
+    let page = |topic_count, partitions: &[i32]| {
+        let temp = tempfile::tempdir().unwrap();
+        write_stalled_reassignment(temp.path(), topic_count, partitions);
+        kraftlens(["audit", arg(temp.path())]).out
+    };
+    let four = "orders.0-0, orders.0-2, orders.1-0 and orders.1-2 by running";
+    assert_shows(&page(2, &[0, 2]), &format!("cancel the reassignment of {four}"));
+    let ranges = "orders.0 (partitions 0-4 and 7) by running";
+    assert_shows(&page(1, &[0, 1, 2, 3, 4, 7]), &format!("cancel the reassignment of {ranges}"));
+}
+
+#[test]
+fn partitions_that_would_fill_the_screen_are_listed_on_request() {
+    let temp = tempfile::tempdir().unwrap();
+    write_stalled_reassignment(temp.path(), 200, &[0]);
+    let path = arg(temp.path());
+
+    let count = "cancel the reassignment of 200 partitions (-v lists them) by running";
+    assert_shows(&kraftlens(["audit", path]).out, count);
+    let last = "orders.98-0 and orders.99-0 by running";
+    assert_shows(&kraftlens(["audit", path, "-v"]).out, last);
+    assert_shows(&only_cluster(&["audit", path])["plan"].to_string(), last);
+}
+
+#[test]
+fn a_remedy_names_every_node_to_pass() {
+    let drill = Drill::startable();
+    let ids = [11, 13, 15, 17, 19, 21];
+    let brokers = ids.map(|id| builder::broker(id, 0, 33, "a", &[]));
+    drill.append("", &brokers);
+
+    let ran = kraftlens(["verify", arg(drill.root()), "--require-safe-start"]);
+    let remedy = "pass the log directories of nodes 11, 13, 15, 17, 19 and 21";
+    assert_shows(&(ran.out + &ran.err), remedy);
+}
+
+#[test]
+fn the_files_with_one_mistake_are_all_named_with_verbose_and_in_json() {
+    let temp = tempfile::tempdir().unwrap();
+    for id in 1..=6 {
+        let file = format!(
+            "process.roles=broker\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n\
+             controller.quorum.voters=9@controller:9093\nlog.retention.hour=1\n"
+        );
+        std::fs::write(temp.path().join(format!("{id}.properties")), file).unwrap();
+    }
+    let files = Vec::from_iter((1..=6).map(|id| temp.path().join(format!("{id}.properties"))));
+    let audit = |options: &[&str]| {
+        let paths = files.iter().map(|file| arg(file));
+        kraftlens(["audit"].into_iter().chain(paths).chain(options.iter().copied())).out
+    };
+
+    assert_shows(&audit(&[]), "3.properties (line 5) and 3 more (");
+    for options in [&["-v"][..], &["-o", "json"]] {
+        let answer = audit(options);
+        assert!(answer.contains("6.properties (line 5)") && !answer.contains("3 more"), "{answer}");
+    }
+}
+
 #[test]
 fn a_full_screen_still_says_what_was_not_checked() {
     let screen = info_screen(&case("brokers/gone-but-registered"));

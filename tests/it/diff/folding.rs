@@ -221,6 +221,22 @@ fn a_wildcard_or_a_default_never_folds_with_names() {
 }
 
 #[test]
+fn unrated_acls_of_one_user_share_a_row_only_if_their_resources_have_one_name() {
+    let removed = |user: &str, group: &str| {
+        let on_group = allow(user, (group, 3), 3).set("ResourceType", 3i8);
+        let base = [allow("app", ("orders", 3), 2), on_group];
+        let ids = [id_of("app orders 2"), id_of(&format!("{user} {group} 3"))];
+        rows(&diff(&base, &ids.map(remove_acl), ""))
+    };
+    let [both] = &removed("app", "orders")[..] else { panic!("{:?}", removed("app", "orders")) };
+    let start =
+        "unrated - 2 ACLs removed: User:app is allowed ALL on topic and READ on group orders;";
+    assert!(both.starts_with(start) && both.contains("but high"), "{both}");
+    assert_eq!(removed("app", "audit").len(), 2);
+    assert_eq!(removed("eve", "orders").len(), 2);
+}
+
+#[test]
 fn one_undecided_change_takes_four_lines_and_asks_for_the_files_once() {
     let base = create(&["t"]);
     let undecided = diff(&base, &retain(&["t"], MONTH), GATE);
@@ -246,7 +262,7 @@ fn a_conditional_failure_still_names_what_its_unrated_changes_depend_on() {
     let ran = diff(&base, &changes, GATE);
     let text = ran.out + &ran.err;
     assert!(text.contains("assume that the nodes have Kafka's default for"), "{text}");
-    assert!(text.contains("Unrated: 1 change whose risk depends on the nodes' allow."), "{text}");
+    assert!(text.contains("Unrated: the risk depends on the nodes' allow."), "{text}");
     assert_eq!(text.matches("--server-properties").count(), 1, "{text}");
 }
 

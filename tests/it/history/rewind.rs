@@ -30,7 +30,7 @@ fn an_unrated_partition_counts_once() {
     assert!(names.len() < changes.len());
 
     let text = kraftlens(["diff", KEPT, "--from", "790", "--to", "900"]).out;
-    assert!(text.contains(&format!("Unrated: {} objects", names.len())), "{text}");
+    assert!(text.contains(&format!(" {} unrated", names.len())), "{text}");
 }
 
 #[test]

@@ -171,6 +171,18 @@ fn recovery_does_not_choose_a_leader_with_a_hole() {
 }
 
 #[test]
+fn loss_that_one_problem_has_counted_is_not_listed_again() {
+    let drill = saved("solo/killed");
+    replace_nodes(&drill, &saved("solo/earlier"), &["broker-4"]);
+
+    let page = kraftlens(["audit", arg(drill.root())]).out;
+    assert!(page.contains("error[outdated-disk]"), "{page}");
+    assert_eq!(page.matches("could lose").count(), 1, "{page}");
+    let page = kraftlens(["audit", arg(drill.root()), "-v"]).out;
+    assert!(page.contains("On startup, you could lose:"), "{page}");
+}
+
+#[test]
 fn only_replica_on_an_old_disk_is_in_doubt() {
     for (broker, in_doubt) in [("broker-4", &["solo-0"][..]), ("broker-5", &[])] {
         let drill = saved("solo/killed");

@@ -55,7 +55,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     let ids: Vec<i32> = failed.iter().map(|broker| broker.id).collect();
     violations.set_faulty_nodes(&ids);
-    let brokers = join_with_noun("broker", &ids);
+    let brokers = join_examples_with_noun("broker", &ids);
     let summary = if failed.len() == 1 {
         let time = context.format_at(first.log_dirs_record);
         format!("a log directory of {brokers} failed {time}, and its replicas are offline")

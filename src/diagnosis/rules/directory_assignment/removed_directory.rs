@@ -92,7 +92,7 @@ fn explain_by_second_process(context: &Context<'_>, violations: &mut Violations<
     }
 
     let ids = Vec::from_iter(ids);
-    let brokers = join_with_noun("broker", &ids);
+    let brokers = join_examples_with_noun("broker", &ids);
     violations.set_faulty_nodes(&ids);
     violations.set_summary(format!(
         "the replicas of {brokers} alternate between log directories, as if two processes had the \

@@ -6,7 +6,7 @@ use crate::base::problem::{
     Consequence, ConsequenceKind, Fingerprint, Fix, FixAction, Note, Problem, Severity, Subject,
     SubjectId, Subjects,
 };
-use crate::base::text::{ShortForm, Thousands, join_and, sentence_to_clause};
+use crate::base::text::{ShortForm, Thousands, join_all_with_noun, join_and, sentence_to_clause};
 use crate::diagnosis::rule_runner::AcceptedSubjects;
 use crate::diagnosis::{availability_consequences, subjects};
 use crate::image::{Image, record_location};
@@ -353,9 +353,20 @@ impl<'a> Violations<'a> {
 
     /// `before` is the number of fixes before those for the first few objects.
     fn add_fix_for_others(&mut self, before: usize, when: Option<&'static str>) {
-        if self.fixes.len() > before && self.subjects.count > self.first_ids.len() as u64 {
-            self.add_fix(Fix::new("do the same for the others").when(when));
+        if self.fixes.len() == before || self.subjects.count <= self.first_ids.len() as u64 {
+            return;
         }
+
+        let mut text = "do the same for the others".to_owned();
+        let others = self.subjects.ids().skip(self.first_ids.len());
+        let nodes: Option<Vec<_>> =
+            others.map(|id| if let SubjectId::Node(id) = id { Some(id) } else { None }).collect();
+        if let Some(nodes) = nodes
+            && self.subjects.are_all_listed()
+        {
+            text += &format!(" ({})", join_all_with_noun("node", &nodes));
+        }
+        self.add_fix(Fix::new(text).when(when));
     }
 
     /// Guards or withholds each fix whose change to a broker config would do harm.
