@@ -47,7 +47,7 @@ impl RiskAssessor<'_> {
     }
 
     fn past_election(&self, partition: KnownPartition<'_>) -> Option<&PastElection> {
-        let find = || self.after.past_elections(self.before.offset());
+        let find = || self.derived_after.elections_since(&self.derived_before);
         let all = get_or_init_parallel(&self.past_elections, find);
         all.get(&(partition.topic().id(), partition.id()))
     }

@@ -91,6 +91,36 @@ impl State {
         let OfferedState(state) = log.reading().take(key)?;
         Some(state.with_log(Arc::clone(log)))
     }
+
+    /// Tells `observer` of the records of `log` that follow this state. If the state was not read
+    /// from the same files, it is told of the earlier records too.
+    pub(crate) fn observe_later_records<O: Observer>(&self, log: &Arc<Log>, observer: O) -> O {
+        let (paused, next_batch) = match self.next_batch_in(log) {
+            Some(next_batch) => {
+                log.reading().count(|counts| counts.resumed_replays += 1);
+                (PausedPass::with_image(self.image().clone()), next_batch)
+            }
+            None => (PausedPass::new(log), 0),
+        };
+        let mut pass = paused.resume(log, observer);
+        pass.read_batches(next_batch..log.batch_count());
+        pass.pause().1
+    }
+
+    /// `None` unless a replay of `log` has this image between two batches.
+    fn next_batch_in(&self, log: &Log) -> Option<usize> {
+        let own_log = self.image().log();
+        let cutoff = own_log.cutoff_offset()?;
+        if !self.is_as_read()
+            || self.open_transaction().is_some()
+            || self.defects().has_damaged_records()
+            || own_log.records_key()? != log.records_key()?
+        {
+            return None;
+        }
+        let (next_batch, straddling) = log.split_batches_at_offset(cutoff);
+        straddling.is_empty().then_some(next_batch)
+    }
 }
 
 /// An observer whose replay can go on from a checkpoint. What it makes of a record must not depend

@@ -286,6 +286,11 @@ impl PausedPass {
         Self { result: ReplayResult::new(log), replay }
     }
 
+    /// Goes on from an image, without the counts and the defects of the records that led to it.
+    pub(super) fn with_image(image: Image) -> Self {
+        Self { result: ReplayResult::new(image.log()), replay: ImageBuilder::new(image) }
+    }
+
     /// Resumes on the same log, or on a longer version of it.
     pub(crate) fn resume<O: Observer>(mut self, log: &Arc<Log>, observer: O) -> ReplayPass<'_, O> {
         self.replay.switch_log(Arc::clone(log));

@@ -5,7 +5,7 @@ use crate::image::rewind::Key;
 use crate::image::{BrokerList, FieldSet, METADATA_VERSION, State};
 use crate::log::ServerProperties;
 use crate::model::access::{Acl, Authorizer, RoleSettings};
-use crate::model::availability::MIN_ISR_KEY;
+use crate::model::availability::{MIN_ISR_KEY, PastElections, find_past_elections};
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
 use crate::model::{DerivedState, Kind};
 use crate::source::RecordRef;
@@ -75,6 +75,11 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
 
     fn derived(&self) -> &DerivedState<'a> {
         self.derived.borrow()
+    }
+
+    /// Replays the records that lead from `earlier` to this state.
+    pub(crate) fn elections_since(&self, earlier: &Self) -> PastElections {
+        find_past_elections(self.derived().state().image(), earlier.derived().state())
     }
 
     pub(crate) fn image(&self) -> KnownImage<'a> {

@@ -5,8 +5,8 @@ use crate::base::ids::{Offset, Uuid};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, Directories, FieldSet, Partition, Topic, Unknowns};
 use crate::model::availability::{
-    DirectoryHistory, ElectionLoss, OfflineCause, PastElections, brokers_awaited_by_reassignment,
-    find_past_elections, required_isr_count,
+    DirectoryHistory, ElectionLoss, OfflineCause, brokers_awaited_by_reassignment,
+    required_isr_count,
 };
 use crate::model::effective_configs::NO_NODE;
 use crate::record::Array;
@@ -71,11 +71,6 @@ impl<'a> KnownImage<'a> {
     /// Replays all records that lead to the state.
     pub(crate) fn directory_history(self) -> DirectoryHistory {
         DirectoryHistory::replay(&self.image.longest_log())
-    }
-
-    /// Replays the records after an offset that lead to the state.
-    pub(crate) fn past_elections(self, after: Offset) -> PastElections {
-        find_past_elections(self.image, after)
     }
 
     pub(crate) fn partition(self, topic: Uuid, number: i32) -> Known<Option<KnownPartition<'a>>> {

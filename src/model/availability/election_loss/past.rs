@@ -4,7 +4,7 @@ use super::ElectionLoss;
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::image::{
     Change, EventFilter, FieldSet, Image, Observer, PartialChange, Partition, PartlyKnown,
-    RecordResolver, ReplayPass,
+    RecordResolver, State,
 };
 use crate::log::Log;
 use crate::source::RecordRef;
@@ -22,8 +22,9 @@ pub(crate) struct PastElection {
 /// The last one of each partition, by topic ID and number.
 pub(crate) type PastElections = HashMap<(Uuid, i32), PastElection>;
 
-/// The elections after an offset that lead to `image`, as far as its files have their records.
-pub(crate) fn find_past_elections(image: &Image, after: Offset) -> PastElections {
+/// The elections after `earlier` that lead to `image`, as far as its files have their records.
+pub(crate) fn find_past_elections(image: &Image, earlier: &State) -> PastElections {
+    let after = earlier.image().provenance().offset;
     let mut log = Arc::clone(image.log());
     if log.first_applied_offset() > after.plus(1) {
         log = image.longest_log();
@@ -33,9 +34,7 @@ pub(crate) fn find_past_elections(image: &Image, after: Offset) -> PastElections
     }
 
     let offsets = after.plus(1)..image.provenance().offset.plus(1);
-    let mut pass = ReplayPass::new(&log, Finder { log: &log, offsets, found: HashMap::new() });
-    pass.read_all();
-    pass.finish_with_observer().1.found
+    earlier.observe_later_records(&log, Finder { log: &log, offsets, found: HashMap::new() }).found
 }
 
 struct Finder<'a> {
