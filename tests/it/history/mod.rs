@@ -18,6 +18,8 @@ mod partial_answers;
 #[cfg(feature = "cli")]
 mod partial_pages;
 #[cfg(feature = "cli")]
+mod passes;
+#[cfg(feature = "cli")]
 mod past;
 #[cfg(feature = "cli")]
 mod postmortem;

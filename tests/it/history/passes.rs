@@ -1,0 +1,166 @@
+//! How often a command reads the same records, and that what a reading keeps changes no answer.
+
+use super::rewind::KEPT;
+use crate::cli::arg;
+use crate::support::large::busy::write_week;
+use crate::support::large::nodes::{batch, config_record, version_record, write_snapshot};
+use crate::support::project;
+use kraftlens::internal::cli::{run_in_process, run_with_reading};
+use kraftlens::internal::log::{PassCounts, Reading};
+use std::path::Path;
+
+/// Like [`KEPT`], but it has many snapshots.
+const HALF: &str = "sample-snapshots/aged/kept-half";
+
+fn args<'a>(command: &'a str, path: &'a Path) -> Vec<&'a str> {
+    let mut args = Vec::from_iter(command.split(' '));
+    args.insert(1, arg(path));
+    args
+}
+
+/// Runs a command, and returns its output and what it added to the counts.
+#[track_caller]
+fn run(command: &str, path: &Path, reading: &Reading) -> (String, PassCounts) {
+    let before = reading.counts();
+    let (status, out, err) = run_with_reading(args(command, path), false, reading.clone());
+    assert!(status < 2, "{command}: {}", String::from_utf8_lossy(&err));
+    (String::from_utf8(out).unwrap(), reading.counts().since(before))
+}
+
+/// The loads of a snapshot, undos, replays from the start, and comparisons with a snapshot. A state
+/// is a replay too, of the records after its snapshot.
+#[track_caller]
+fn assert_passes(command: &str, sample: &str, expected: [usize; 4]) {
+    let (_, counts) = run(command, &project().join(sample), &Reading::default());
+    let found = [counts.snapshot_loads, counts.undos, counts.replays, counts.comparisons];
+    assert_eq!(found, expected, "{command} on {sample}: {counts:?}");
+}
+
+#[test]
+fn a_diagnosis_takes_each_step_once() {
+    for command in ["info", "audit"] {
+        assert_passes(command, KEPT, [1, 1, 2, 1]);
+        assert_passes(command, HALF, [2, 1, 2, 1]);
+    }
+}
+
+/// Beside the state and the audit, it replays the history, and the records that are not about
+/// partitions.
+#[test]
+fn a_page_shares_its_state_and_the_undo_with_its_diagnosis() {
+    for command in ["cat broker:4", "cat topic:orders"] {
+        assert_passes(command, KEPT, [1, 1, 4, 1]);
+        assert_passes(command, HALF, [2, 1, 4, 1]);
+    }
+}
+
+#[test]
+fn a_listing_undoes_nothing() {
+    assert_passes("ls /image", KEPT, [1, 0, 1, 0]);
+    assert_passes("ls /image", HALF, [1, 0, 1, 0]);
+}
+
+#[test]
+fn a_history_is_one_undo_and_one_replay() {
+    assert_passes("history", KEPT, [1, 1, 1, 0]);
+    assert_passes("history", HALF, [1, 1, 1, 0]);
+}
+
+/// The search for elections between the two states begins at the first.
+#[test]
+fn a_diff_replays_only_its_two_states() {
+    assert_passes("diff --from 790", KEPT, [1, 1, 2, 0]);
+    assert_passes("diff --from 790", HALF, [2, 1, 2, 0]);
+}
+
+#[test]
+fn a_report_undoes_and_compares_once() {
+    let dir = tempfile::tempdir().unwrap();
+    let command = format!("report --out {}", arg(&dir.path().join("report.html")));
+    assert_passes(&command, KEPT, [1, 1, 8, 1]);
+}
+
+#[test]
+fn a_further_query_takes_no_replay() {
+    let path = project().join(KEPT);
+    let reading = Reading::default();
+    reading.keep_moments();
+    run("history", &path, &reading);
+
+    let command = "history --where severity=error";
+    let (text, counts) = run(command, &path, &reading);
+    assert_eq!(counts, PassCounts { opens: counts.opens, ..PassCounts::default() });
+    assert_eq!(text, run(command, &path, &Reading::default()).0);
+
+    reading.discard();
+    let (_, counts) = run(command, &path, &reading);
+    assert_eq!((counts.undos, counts.replays), (1, 1));
+}
+
+/// The replay to the end has seen the restarts of the second day, and the crash of the last hour.
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn a_moment_from_a_checkpoint_shows_nothing_that_came_later() {
+    let dir = tempfile::tempdir().unwrap();
+    write_week(dir.path(), 4, 3_600_000);
+    let reading = Reading::default();
+    reading.keep_moments();
+
+    let mut resumed = 0;
+    for moment in ["-1m", "-1h", "-3d", "-4d", "-143h", "-2d"] {
+        for command in ["history -o json --to", "info -o json --at"] {
+            let command = format!("{command} {moment}");
+            let (text, counts) = run(&command, dir.path(), &reading);
+            assert_eq!(text, run(&command, dir.path(), &Reading::default()).0, "{command}");
+            resumed += counts.resumed_replays;
+        }
+    }
+    assert!(resumed >= 6, "{resumed}");
+}
+
+/// A log that sets a config in each of its batches, with a snapshot of its last value.
+fn write_config_log(dir: &Path, values: impl IntoIterator<Item = usize>) {
+    let records = Vec::from_iter(values.into_iter().map(config_record));
+    let batches = records.iter().enumerate().flat_map(|(index, it)| batch(1000 + index, it));
+    std::fs::write(dir.join("00000000000000001000.log"), Vec::from_iter(batches)).unwrap();
+    let last = records.last().unwrap().clone();
+    write_snapshot(dir, 999 + records.len(), &[version_record(), last]);
+}
+
+#[test]
+fn an_earlier_moment_is_replayed_from_a_checkpoint() {
+    let dir = tempfile::tempdir().unwrap();
+    write_config_log(dir.path(), 0..1100);
+    let reading = Reading::default();
+    reading.keep_moments();
+    run("info --at 2090", dir.path(), &reading);
+
+    // The checkpoint is at about offset 2010.
+    for (command, resumed) in [("info --at 2050", 1), ("info --at 1500", 0)] {
+        let (text, counts) = run(command, dir.path(), &reading);
+        assert_eq!((counts.undos, counts.resumed_replays), (0, resumed), "{command}");
+        assert_eq!(text.into_bytes(), run_in_process(args(command, dir.path()), false).1);
+    }
+}
+
+/// The new files have the same names, sizes and offsets.
+#[test]
+fn a_changed_file_gets_nothing_that_was_kept() {
+    let root = tempfile::tempdir().unwrap();
+    let dir = root.path().join("node");
+    let replacement = root.path().join("replacement");
+    for (dir, values) in [(&dir, [11, 12, 13]), (&replacement, [21, 22, 23])] {
+        std::fs::create_dir(dir).unwrap();
+        write_config_log(dir, values);
+    }
+    let reading = Reading::default();
+    reading.keep_moments();
+    let (old, _) = run("history -o json", &dir, &reading);
+
+    std::fs::remove_dir_all(&dir).unwrap();
+    std::fs::rename(&replacement, &dir).unwrap();
+    let (new, counts) = run("history -o json", &dir, &reading);
+    assert_eq!((counts.undos, counts.replays), (1, 1));
+    assert_ne!(new, old);
+    assert_eq!(new, run("history -o json", &dir, &Reading::default()).0);
+}
