@@ -263,16 +263,15 @@ pub(super) fn examples() -> Vec<Example> {
 
 /// The short text of `info` skips these notes, and every answer that depends on them has them.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn isolated_notes_are_found_where_they_count() {
-    let dir = tempfile::tempdir().unwrap();
-    let mut records = cluster();
-    records.push(acl(id(1), ("t", 3), ("User:alice", "10.0.0.1"), READ, ALLOWS));
-    write(dir.path(), &records);
-    let run = |args: &[&str]| kraftlens([args, &[arg(dir.path())]].concat());
+    // Its only problems are two such notes.
+    let path = crate::support::samples().join("aged/kept-half");
+    let run = |args: &[&str]| kraftlens([args, &[arg(&path)]].concat());
 
     assert_eq!(run(&["info", "--fail-on", "warning"]).status, 0);
     assert_eq!(run(&["info", "--fail-on", "info"]).status, 1);
     for args in [&["info", "-v"][..], &["info", "-o", "json"], &["audit", "-v"]] {
-        assert!(run(args).out.contains("shadowed-acl"), "{args:?}");
+        assert!(run(args).out.contains("dangling-acl"), "{args:?}");
     }
 }
