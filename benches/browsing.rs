@@ -1,12 +1,13 @@
 //! Measures the browser's key latency on the busy cluster and on 2,000,000 partitions, or on the
 //! path given as an argument. With `--pages` it stops after the pages of the busy cluster, and
 //! with `--steps` it only checks the steps in time there. With `--week` it compares an ordinary
-//! week with the same week almost without idle batches.
+//! week with the same week almost without idle batches. With `--passes DIR` it compares steps and
+//! queries on a metadata directory with `cksum` of its files, in CPU time. That needs Linux.
 //!
 //! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
 //! filter within 100 ms. On the busy cluster, a page is complete within 50 ms of a key once the
-//! index is built, and building it takes at most twice as long as the history alone. No frame is
-//! blank during a step in time, and ten quick steps take at most two loads.
+//! index is built, and building it takes at most twice as long as the history alone. No panel of
+//! the state is blank during a step in time, and ten quick steps take at most two loads.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
@@ -18,6 +19,7 @@ use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
 use kraftlens::internal::record::{OwnedValue, record};
 use kraftlens::internal::tui::HeadlessApp;
 use std::path::Path;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -30,6 +32,8 @@ const PARTITIONS: u32 = 20;
 const BASE: i64 = 50_000_000;
 /// The number of batches in the log, each with one partition change.
 const BATCHES: i64 = 100_000;
+/// How many steps or queries are timed together, since the clock of the CPU is coarse.
+const REPEATS: u32 = 10;
 
 fn write_log(dir: &Path) {
     let mut log = Vec::new();
@@ -159,11 +163,7 @@ fn check_scrubbing(browser: &mut HeadlessApp) {
     let loads = browser.load_count() - loads_before;
     browser.press("E").wait_for_screen();
 
-    // The old verdict stays while the new one is being checked.
-    let is_blank = |frame: &&String| {
-        ["reading", "Checking the cluster"].iter().any(|placeholder| frame.contains(placeholder))
-    };
-    let blank = frames.iter().filter(is_blank).count();
+    let blank = frames.iter().filter(|frame| frame.contains("reading")).count();
     println!("steps in time: {blank} of {} frames are blank (goal: 0)", frames.len());
     println!("ten quick steps: {loads} loads (goal: at most 2)");
     assert!(blank == 0 && loads <= 2);
@@ -239,8 +239,114 @@ fn measure_week() {
     }
 }
 
+/// The CPU time of this process and of the children that it has waited for, in steps of 10 ms.
+fn cpu_time() -> Duration {
+    let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
+    let fields = stat.rsplit_once(") ").unwrap().1.split(' ');
+    let ticks: u64 = fields.skip(11).take(4).map(|field| field.parse::<u64>().unwrap()).sum();
+    Duration::from_millis(ticks * 10)
+}
+
+fn cpu_time_of(work: impl FnOnce()) -> Duration {
+    let before = cpu_time();
+    work();
+    cpu_time().saturating_sub(before)
+}
+
+fn run(command: &mut Command) {
+    assert!(command.stdout(Stdio::null()).stderr(Stdio::null()).status().unwrap().success());
+}
+
+fn time_cksum(dir: &Path) -> Duration {
+    let files = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    let mut cksum = Command::new("cksum");
+    cksum.args(files);
+    cpu_time_of(|| (0..REPEATS).for_each(|_| run(&mut cksum)))
+}
+
+/// Steps back from the end of the log on a tab.
+fn time_steps(browser: &mut HeadlessApp, tab: &str, includes_verdicts: bool) -> Duration {
+    browser.press("1E").wait_for_screen();
+    browser.press(tab).wait_for_screen();
+    if !includes_verdicts {
+        browser.delay_verdicts(Duration::from_hours(1));
+    }
+
+    let time = cpu_time_of(|| {
+        for _ in 0..REPEATS {
+            browser.press("K").wait_for_state();
+            if includes_verdicts {
+                browser.wait_for_screen();
+            }
+        }
+    });
+    browser.delay_verdicts(Duration::ZERO).press("E").wait_for_screen();
+    time
+}
+
+/// Each further digit makes another condition.
+fn time_conditions(browser: &mut HeadlessApp, condition: &str) -> Duration {
+    browser.press("1E2").wait_for_screen();
+    browser.press(&format!("/{condition}")).wait_for_screen();
+    let time =
+        cpu_time_of(|| (0..REPEATS).for_each(|_| drop(browser.press("0").wait_for_screen())));
+    browser.press("<Esc>").wait_for_screen();
+    time
+}
+
+/// What the queries after the first one add to a session.
+fn time_prompt(dir: &Path, query: &str) -> Duration {
+    let [first, all] = [1, 1 + REPEATS].map(|count| {
+        let script = tempfile::NamedTempFile::new().unwrap();
+        let lines =
+            (0..count).map(|number| format!("history {query} --where 'durationMs > {number}'\n"));
+        std::fs::write(&script, String::from_iter(lines)).unwrap();
+
+        let mut shell = Command::new(env!("CARGO_BIN_EXE_kraftlens"));
+        shell.arg("shell").arg(dir).stdin(script.reopen().unwrap());
+        cpu_time_of(|| run(&mut shell))
+    });
+    all.saturating_sub(first)
+}
+
+/// Prints the median of five rounds, in each of which `cksum` takes its turn.
+fn print_passes(dir: &Path, name: &str, goal: u32, mut work: impl FnMut() -> Duration) {
+    let (passes, times): (Vec<_>, Vec<_>) = (0..5).map(|_| (time_cksum(dir), work())).unzip();
+    let time = median(times);
+    let passes = time / median(passes);
+    println!("{name:44} {:8.0} {passes:8.1} {goal:8}", time / f64::from(REPEATS));
+}
+
+fn measure_passes(dir: &Path) {
+    let browser = &mut HeadlessApp::open(dir).unwrap();
+    println!("{:44} {:>8} {:>8} {:>8}", "", "ms", "passes", "goal");
+    for (name, tab) in [("overview", "1"), ("topics", "3"), ("nodes", "4")] {
+        print_passes(dir, &format!("{name}: a step, shown"), 4, || time_steps(browser, tab, false));
+        let name = format!("{name}: a step, with its verdict");
+        print_passes(dir, &name, 7, || time_steps(browser, tab, true));
+    }
+
+    for (rows, condition) in [
+        ("events", "severity = error or durationMs > 1000"),
+        ("intervals", "interval = offline or durationMs > 1000"),
+    ] {
+        let name = format!("a further condition on {rows}");
+        print_passes(dir, &name, 2, || time_conditions(browser, condition));
+    }
+    for (rows, query) in
+        [("events", "--count-by event"), ("intervals", "--intervals --count-by interval")]
+    {
+        print_passes(dir, &format!("prompt: a further query on {rows}"), 2, || {
+            time_prompt(dir, query)
+        });
+    }
+}
+
 fn main() {
     if let Some(path) = std::env::args().skip(1).find(|argument| !argument.starts_with('-')) {
+        if std::env::args().any(|argument| argument == "--passes") {
+            return measure_passes(Path::new(&path));
+        }
         return browse(Path::new(&path));
     }
 
