@@ -11,6 +11,7 @@ use super::task::{Executor, TaskProgress};
 use super::theme::Theme;
 use crate::base::error::Result;
 use crate::image::State;
+use crate::log::{PassCounts, Reading};
 use crate::query::tree::Secrets;
 use crate::tui::keymap::{BINDINGS, Command, Key};
 use crate::tui::widgets::layout::content_area;
@@ -68,7 +69,15 @@ pub(super) fn settings(executor: Executor) -> Settings {
 
 /// Reads a path as the browser does.
 pub(super) fn load(path: &Path) -> Result<LoadedState> {
-    LoadedState::open(&[path.to_owned()], None, &ReadOptions::default(), &TaskProgress::default())
+    let reading = Reading::default();
+    reading.keep_moments();
+    load_with(path, reading)
+}
+
+fn load_with(path: &Path, reading: Reading) -> Result<LoadedState> {
+    let mut options = ReadOptions::default();
+    options.log.internal.reading = reading;
+    LoadedState::open(&[path.to_owned()], None, &options, &TaskProgress::default())
 }
 
 /// Parses keys: literal characters, and named keys in angle brackets.
@@ -126,6 +135,14 @@ impl HeadlessApp {
     /// When the path cannot be read.
     pub fn open_inline(path: &Path) -> Result<Self> {
         Ok(Self::with_executor(load(path)?, Executor::Inline, None))
+    }
+
+    /// Like [`Self::open_inline`], but every moment is replayed from the oldest record.
+    ///
+    /// # Errors
+    /// When the path cannot be read.
+    pub fn open_without_checkpoints(path: &Path) -> Result<Self> {
+        Ok(Self::with_executor(load_with(path, Reading::default())?, Executor::Inline, None))
     }
 
     fn from_loaded(loaded: LoadedState) -> Self {
@@ -201,6 +218,12 @@ impl HeadlessApp {
     /// How many states the moves in time have loaded.
     pub fn load_count(&self) -> usize {
         self.model.browser.as_ref().map_or(0, |browser| browser.time_travel.load_count)
+    }
+
+    /// What has been done with the records so far.
+    pub fn pass_counts(&self) -> PassCounts {
+        let counts = |browser: &Browser| browser.ctx.state.image().log().reading().counts();
+        self.model.browser.as_ref().map(counts).unwrap_or_default()
     }
 
     fn wait_for_task(&mut self) {

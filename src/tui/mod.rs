@@ -89,6 +89,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 /// When the first reading fails (the terminal is then the shell's again), or the terminal does.
 pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, BrowseError> {
     terminal::install_panic_hook();
+    options.read_options.log.internal.reading.keep_moments();
     let (sender, events) = channel();
     let loading = LoadingState { paths: paths.clone(), progress: TaskProgress::default() };
     spawn_load(loading.clone(), None, options.read_options.clone(), sender.clone());
@@ -137,12 +138,13 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                 None => {}
                 Some(Effect::Quit) => break 'browse None,
                 Some(Effect::Load { paths: other_paths, copy }) => {
-                    let mut reading = options.read_options.clone();
+                    let mut read_options = options.read_options.clone();
+                    read_options.log.internal.reading.discard();
                     // They belong to the cluster that was given with them.
-                    reading.server_properties.retain(|_| other_paths == paths);
+                    read_options.server_properties.retain(|_| other_paths == paths);
                     let loading =
                         LoadingState { paths: other_paths, progress: TaskProgress::default() };
-                    spawn_load(loading, copy, reading, sender.clone());
+                    spawn_load(loading, copy, read_options, sender.clone());
                 }
                 Some(Effect::Suspend) => {
                     model.update(screen.suspend()?);

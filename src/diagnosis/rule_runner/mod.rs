@@ -587,7 +587,7 @@ impl Resumable for LogRuleObserver {
         Some(self.log.as_ref()?.options().internal.partition_data.is_some())
     }
 
-    fn save(&self) -> Self {
+    fn save(&mut self) -> Self {
         Self { log: None, ..self.clone() }
     }
 

@@ -539,7 +539,9 @@ impl Resumable for HistoryRecorder {
     fn settings(&self) -> Option<RecorderSettings> {
         // Which gaps a log has depends on its cutoff.
         let has_gaps = !self.upcoming_offset_gaps.is_empty() || self.stretches.len() > 1;
-        if has_gaps || self.index_entries.is_some() || self.focus.is_some() {
+        // The checkpoints of a few objects would take the place of those that every moment needs.
+        let is_narrowed = self.focus.is_some() || !self.options.selection.selects_everything();
+        if has_gaps || is_narrowed {
             return None;
         }
 
@@ -552,7 +554,10 @@ impl Resumable for HistoryRecorder {
         Some(RecorderSettings::new(self.log(), options))
     }
 
-    fn save(&self) -> Self {
+    fn save(&mut self) -> Self {
+        if let Some(entries) = &mut self.index_entries {
+            entries.share_recent_steps();
+        }
         Self { empty_image: Image::empty(Log::placeholder()), ..self.clone() }
     }
 
@@ -560,6 +565,12 @@ impl Resumable for HistoryRecorder {
         // Their children and their lists of partitions take about as much again.
         2 * (self.events.len() * size_of::<ClusterEvent>()
             + self.intervals.len() * size_of::<Interval>())
+    }
+
+    /// A history that goes on from the checkpoint of an index keeps filing its steps, so that its
+    /// own checkpoints serve both.
+    fn can_restore(&self, saved: &Self) -> bool {
+        self.index_entries.is_none() || saved.index_entries.is_some()
     }
 
     fn restore(&mut self, saved: &Self) {

@@ -132,11 +132,16 @@ pub(crate) trait Resumable: Observer + Send + Sized + 'static {
     /// `None` if this replay must begin at the start.
     fn settings(&self) -> Option<Self::Settings>;
 
-    /// A copy that has [`Log::placeholder`] in place of its log.
-    fn save(&self) -> Self;
+    /// A copy that has [`Log::placeholder`] in place of its log. The two may then share data.
+    fn save(&mut self) -> Self;
 
     /// Roughly how many bytes such a copy takes.
     fn size_of_copy(&self) -> usize;
+
+    /// Whether `saved` has observed all that this one is asked for.
+    fn can_restore(&self, _saved: &Self) -> bool {
+        true
+    }
 
     /// Takes over what `saved` has observed. This one has observed nothing yet.
     fn restore(&mut self, saved: &Self);
@@ -178,7 +183,8 @@ impl<O: Resumable> Checkpoints<O> {
         limit: usize,
     ) -> (usize, ReplayPass<'a, O>) {
         let checkpoints = self.lock();
-        let Some((&index, checkpoint)) = checkpoints.range(..=limit).next_back() else {
+        let found = checkpoints.range(..=limit).rfind(|(_, it)| observer.can_restore(&it.observer));
+        let Some((&index, checkpoint)) = found else {
             return (0, ReplayPass::new(log, observer));
         };
         log.reading().count(|counts| counts.resumed_replays += 1);
@@ -194,6 +200,7 @@ impl<O: Resumable> Checkpoints<O> {
 
         // A later moment is soon reached from this checkpoint, but an earlier one is not.
         let mut checkpoints = self.lock();
+        checkpoints.remove(&index);
         while checkpoints.len() >= MAX_CHECKPOINTS
             || checkpoints.values().map(|it| it.bytes).sum::<usize>() + bytes > MAX_KEPT_BYTES
         {
@@ -209,6 +216,18 @@ impl<O: Resumable> Checkpoints<O> {
 }
 
 impl<'a, O: Resumable> ReplayPass<'a, O> {
+    /// A pass that has read the log to its end.
+    pub(crate) fn read_all_from_checkpoint(log: &'a Arc<Log>, observer: O) -> Self {
+        if log.reading().keeps_moments() {
+            return Self::read_from_checkpoint(log, observer, log.batch_count(), &())
+                .expect("nothing cancels without a progress reporter");
+        }
+
+        let mut pass = Self::new(log, observer);
+        pass.read_all();
+        pass
+    }
+
     /// A pass that has read the batches before the one at `end`, as [`Self::read_unless_canceled`]
     /// would from the start. `None` if canceled.
     pub(crate) fn read_from_checkpoint(

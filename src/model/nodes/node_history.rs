@@ -5,6 +5,7 @@ use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{HumanTime, named};
 use crate::image::{
     Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver, ReplayPass,
+    Resumable,
 };
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{inheriting_topic_configs, parse_reported_value};
@@ -106,7 +107,7 @@ named! {
 }
 
 /// The deletion of a dynamic broker config that gave topics a default.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct DeletedDefault {
     pub key: String,
     /// `None` if the log does not show it.
@@ -115,7 +116,7 @@ pub(crate) struct DeletedDefault {
 }
 
 /// The past of all nodes, as far as the files go back.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct NodeHistory {
     /// The log that the handles below refer to.
     log: Arc<Log>,
@@ -141,7 +142,7 @@ impl NodeHistory {
     /// files cannot be opened again, the history begins where the image does.
     pub fn read(image: &Image) -> Self {
         let log = image.longest_log();
-        let mut history = Self {
+        let history = Self {
             log: Arc::clone(&log),
             controller_events: BTreeMap::new(),
             last_self_registrations: BTreeMap::new(),
@@ -153,8 +154,7 @@ impl NodeHistory {
             broker_starts: BTreeMap::new(),
             deleted_defaults: BTreeMap::new(),
         };
-        ReplayPass::new(&log, &mut history).read_all();
-        history
+        ReplayPass::read_all_from_checkpoint(&log, history).pause().1
     }
 
     /// The record from which on it knows all.
@@ -303,7 +303,28 @@ fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {
     events.push_back(event);
 }
 
-impl Observer for &mut NodeHistory {
+impl Resumable for NodeHistory {
+    type Settings = ();
+
+    fn settings(&self) -> Option<()> {
+        Some(())
+    }
+
+    fn save(&mut self) -> Self {
+        Self { log: Log::placeholder(), ..self.clone() }
+    }
+
+    /// Its other lists are short.
+    fn size_of_copy(&self) -> usize {
+        size_of_val(self.leader_changes.as_slice())
+    }
+
+    fn restore(&mut self, saved: &Self) {
+        *self = Self { log: Arc::clone(&self.log), ..saved.clone() };
+    }
+}
+
+impl Observer for NodeHistory {
     fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
         match change {
             // The origin of such a record says that its time is only an upper bound.

@@ -22,15 +22,17 @@ const MIN_FOLDED_EVENTS: usize = 4;
 /// Each record is matched with each of them, so for more it is faster to index all objects.
 const MAX_FOCUSED_SUBJECTS: usize = 20;
 
-/// The index for the pages of a state. It replays the log. `None` if canceled.
+/// The index for the pages of a state, and that state as its replay has left it. `None` if
+/// canceled.
 pub(crate) fn build_history_index(
     state: &State,
     server_properties: &[ServerProperties],
     secrets: Secrets,
     progress: &dyn Progress,
-) -> Option<HistoryIndex> {
+) -> Option<(HistoryIndex, Option<State>)> {
     let log = ClusterHistory::longest_log(state.image().log());
-    HistoryIndex::replay(&log, &index_options(server_properties, secrets), progress)
+    let options = index_options(server_properties, secrets);
+    HistoryIndex::replay_keeping_state(&log, &options, None, progress)
 }
 
 /// Like [`build_history_index`], or with `subjects` only for their pages. The same replay also

@@ -387,7 +387,18 @@ impl Context {
         // The next page needs the index as much as the one that was just left.
         let progress = Uncancelable(progress);
         let files = &self.input.server_properties;
-        let build = || build_history_index(&self.state, files, self.secrets, &progress);
+        let build = || {
+            let (index, replayed) =
+                build_history_index(&self.state, files, self.secrets, &progress)?;
+            // At the end the timeline asks too, and it needs no second state.
+            if !self.log_position.is_end
+                && let Some(state) = replayed
+            {
+                self.derived
+                    .with_dependent(|_, it| it.with_replay.cache_fully_replayed_state(state));
+            }
+            Some(index)
+        };
         self.history_index.get_or_init(build).as_ref()
     }
 

@@ -3,6 +3,7 @@
 mod busy_cluster;
 mod clipboard_and_color;
 mod counts;
+mod moments;
 mod overview;
 mod pager;
 mod queries;

@@ -299,6 +299,7 @@ impl NativeShell {
             && let Some(changes) = changes.take()
         {
             ctx.reload_server_properties(&self.ctx.flags.properties_paths)?;
+            ctx.reading.discard();
             self.reading = Reading::new(&self.path, true, ctx)?.0;
             self.ctx = ctx.clone();
             console.note(&format!("{changes}, so the files were read again"))?;

@@ -42,6 +42,7 @@ impl Reading {
         let mut ctx = ctx.clone();
         let mut files = WatchedFiles::default();
         if is_for_prompt {
+            ctx.reading.keep_moments();
             ctx.kept = Some(Arc::default());
             files = WatchedFiles::new(path, input, &ctx);
         }

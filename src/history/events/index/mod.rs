@@ -40,7 +40,20 @@ pub struct HistoryIndex {
 /// What a recorder collects for an index.
 #[derive(Clone, Debug, Default)]
 pub(super) struct IndexEntries {
-    steps_by_topic: HashMap<Uuid, Vec<Step>>,
+    /// Oldest first. Checkpoints, and the indexes of other moments, have the same ones.
+    shared_steps: Vec<Arc<StepsByTopic>>,
+    recent_steps: StepsByTopic,
+}
+
+type StepsByTopic = HashMap<Uuid, Vec<Step>>;
+
+impl IndexEntries {
+    /// After this, a clone copies no steps.
+    pub(super) fn share_recent_steps(&mut self) {
+        let mut steps = std::mem::take(&mut self.recent_steps);
+        steps.values_mut().for_each(Vec::shrink_to_fit);
+        self.shared_steps.push(Arc::new(steps));
+    }
 }
 
 /// Something that happened to a partition. A rolling restart has millions of these.
@@ -159,16 +172,13 @@ impl HistoryIndex {
         let mut recorder = HistoryRecorder::new(log, options.clone());
         recorder.index_entries = Some(IndexEntries::default());
         recorder.focus = focus;
-        let mut pass = ReplayPass::new(log, recorder);
-        if !pass.read_unless_canceled(0..log.batch_count(), progress) {
-            return None;
-        }
+        let pass = ReplayPass::read_from_checkpoint(log, recorder, log.batch_count(), progress)?;
         let (state, mut recorder) = pass.finish_with_observer();
 
         let offline_counts = recorder.end_what_is_ongoing();
         let events = recorder.events.clone();
         let mut entries = recorder.index_entries.take().unwrap_or_default();
-        entries.steps_by_topic.values_mut().for_each(Vec::shrink_to_fit);
+        entries.share_recent_steps();
         let cluster = Arc::new(recorder.into_history(offline_counts, Coverage::of_log(log)));
         let unknown_acl_removals = OnceLock::new();
         let index = Self { log: Arc::clone(log), cluster, events, entries, unknown_acl_removals };
@@ -313,7 +323,7 @@ impl HistoryIndex {
     }
 
     fn steps_of(&self, topic: Uuid, partition: Option<i32>) -> Vec<&Step> {
-        let steps = self.entries.steps_by_topic.get(&topic).into_iter().flatten();
+        let steps = self.entries.shared_steps.iter().filter_map(|it| it.get(&topic)).flatten();
         steps
             .filter(|step| partition.is_none_or(|number| step.partitions().contains(&number)))
             .collect()
@@ -383,7 +393,7 @@ impl HistoryRecorder {
             && let Some(entries) = &mut self.index_entries
         {
             let step = Step { record, partition, is_initial: self.is_loading_initial_state, kind };
-            entries.steps_by_topic.entry(topic).or_default().push(step);
+            entries.recent_steps.entry(topic).or_default().push(step);
         }
     }
 

@@ -5,11 +5,9 @@ use crate::answers::history::HistoryQuestion;
 use crate::base::ids::Offset;
 use crate::base::text::Rfc3339;
 use crate::history::rows::{ChangeRow, EventRow, IntervalRow, read_changes};
-use crate::history::{
-    ClusterHistory, Coverage, EventRanking, HistoryBounds, HistoryOptions, HistoryRecorder,
-};
+use crate::history::{ClusterHistory, Coverage, EventRanking, HistoryBounds, HistoryOptions};
+use crate::image::State;
 use crate::image::rewind::longest_log;
-use crate::image::{ReplayPass, State};
 use crate::log::Log;
 use crate::model::Value;
 use crate::query::table::{MatchCounts, Query, Row, Schema};
@@ -63,13 +61,14 @@ pub(super) fn table() -> QueryTable {
 
 struct Replay {
     state: State,
-    history: ClusterHistory,
+    history: Arc<ClusterHistory>,
     /// The timeline's history at that time. It is replaced when the log grows or is read again.
     timeline: Weak<EventHistory>,
     names_all_partitions: bool,
 }
 
-/// Keeps the last replay, so that not every key of a condition takes another.
+/// Keeps the last replay, so that not every key of a condition takes another. The reading has none
+/// for the files of a running node, or for copies from different times.
 #[derive(Default)]
 struct ReplayCache(Mutex<Option<Arc<Replay>>>);
 
@@ -88,11 +87,9 @@ impl ReplayCache {
             progress.continue_unless_canceled()?;
             let log = whole_log(ctx);
             let options = HistoryOptions { names_all_partitions, ..query_options(ctx) };
-            let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
             // The next key needs the replay as much as this one.
-            pass.read_unless_canceled(0..log.batch_count(), &Uncancelable(progress));
-            let (state, recorder) = pass.finish_with_observer();
-            let history = recorder.finish();
+            let (state, history) =
+                ClusterHistory::replay_with_state(&log, &options, &Uncancelable(progress))?;
             *last = Some(Arc::new(Replay { state, history, timeline, names_all_partitions }));
         }
         last.clone()
