@@ -213,14 +213,16 @@ impl<'a> AccessReview<'a> {
 
     /// The gaps and the caveats. The headline of the answer has their first lines.
     pub(crate) fn gather_doubts(&self, image: &Image) -> Doubts {
-        use CaveatCode::{AssumedConfigs, AssumedUnchanged};
+        use CaveatCode::{AssumedConfigs, AssumedUnchanged, NotRead};
         let mut doubts = Doubts {
             open: self.gaps.iter().map(Gap::to_string).collect(),
             is_of_pass: self.permission == Some(Permission::Yes),
             ..Doubts::default()
         };
         for caveat in &self.caveats {
-            if !caveat.is_doubt && matches!(caveat.code, AssumedConfigs | AssumedUnchanged) {
+            if !caveat.is_doubt
+                && matches!(caveat.code, AssumedConfigs | AssumedUnchanged | NotRead)
+            {
                 doubts.assumptions.push(caveat.summary.clone());
             } else {
                 doubts.open.push(caveat.summary.clone());

@@ -181,8 +181,11 @@ impl ClusterAnswer {
         }
 
         // The headline has the other caveats.
-        let remarks = self.caveats.iter().filter(|caveat| !caveat.is_doubt);
-        doubts.assumptions.extend(remarks.map(|caveat| caveat.summary.clone()));
+        doubts.add_caveats(self.caveats.iter().filter(|caveat| !caveat.is_doubt));
+        // Among several clusters, a file that was left out belongs to none.
+        if findings.clusters.len() == 1 {
+            doubts.add_caveats(findings.input_caveats);
+        }
         doubts.assumptions.extend(describe_assumed_values(&assessment.cluster.best_node().log));
         doubts.not_checked = find_not_checked(check, findings, assessment);
         doubts.is_of_pass = judged.is_pass(check, !self.problems.is_empty());

@@ -83,6 +83,8 @@ pub(crate) struct CheckFindings<'a> {
     pub is_recovery_plan: bool,
     /// Set if files contradict a past state. For the latest state, that is a problem instead.
     pub doubt_about_moment: Option<Doubt>,
+    /// What was left out in reading the paths.
+    pub input_caveats: &'a [Caveat],
     /// The command line that audits the same paths.
     pub audit_command: &'a str,
 }
@@ -331,6 +333,7 @@ impl Check<'_> {
                 is_of_pass: judged.is_pass(self, !audit.problems.is_empty()),
                 ..Doubts::default()
             };
+            judged.doubts_about_files.add_caveats(findings.input_caveats);
         }
         judged.about_paths = match findings.clusters {
             all @ [_, _, ..] if self.command == CheckCommand::Info => summarize_clusters(all),

@@ -6,6 +6,7 @@
 pub(crate) mod dead_node;
 
 use crate::base::answer::Headline;
+use crate::base::caveat::Caveat;
 use crate::base::text::{Detail, says, to_sentence};
 use crate::diagnosis::NotChecked;
 use crate::log::Log;
@@ -16,6 +17,7 @@ use itertools::Itertools as _;
 pub(crate) struct Doubts {
     /// What could change the answer, and what settles that.
     pub(super) open: Vec<String>,
+    /// What it takes for granted, or has left out.
     pub(super) assumptions: Vec<String>,
     pub(super) not_checked: Vec<NotChecked>,
     pub(super) is_of_pass: bool,
@@ -36,6 +38,13 @@ impl DoubtLines {
 }
 
 impl Doubts {
+    pub(super) fn add_caveats<'a>(&mut self, caveats: impl IntoIterator<Item = &'a Caveat>) {
+        for caveat in caveats {
+            let list = if caveat.is_doubt { &mut self.open } else { &mut self.assumptions };
+            list.push(caveat.summary.clone());
+        }
+    }
+
     /// Leaves out those that `headline` states.
     pub(super) fn apart_from(mut self, headline: &Headline) -> Self {
         let text = headline.text();

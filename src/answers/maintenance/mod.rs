@@ -17,6 +17,8 @@ use crate::base::text::{Thousands, counted, sentence_to_clause};
 use crate::diagnosis::without_older_records;
 use crate::plan::{Assessment, Premises};
 
+const UNREADABLE_INPUT: &str = "this answer leaves out files that could not be read";
+
 /// Why no step can be judged on these files.
 pub(crate) enum Obstacle {
     /// They are older than `--max-age` allows. The text is a clause.
@@ -119,13 +121,18 @@ impl StepBasis<'_> {
 
         let mut assumptions = Vec::from_iter(wording.assumption);
         assumptions.extend(self.describe_lag());
+        if self.file_doubt.is_none() && self.assessment.cluster.has_unreadable_input {
+            let audit = self.audit_command;
+            assumptions.push(format!("{UNREADABLE_INPUT}. To list them, run `{audit}`"));
+        }
         assumptions.extend(describe_assumed_values(&self.assessment.cluster.best_node().log));
-        let doubts = Doubts {
+        let mut doubts = Doubts {
             open,
             assumptions,
             not_checked: without_older_records(&self.premises.not_checked),
             is_of_pass: answer.status() == AnswerStatus::Clear,
         };
+        doubts.add_caveats(self.file_caveats.iter().filter(|it| it.code != CaveatCode::DeadNode));
         StepAnswer {
             doubts: doubts.apart_from(&headline),
             answer: answer.with_headline(headline),

@@ -21,8 +21,8 @@ pub(crate) fn access_page(review: &AccessReview<'_>, answer: &Answer, image: &Im
     }
 
     page.blank_line();
-    page.add_doubts(review.gather_doubts(image).last_lines(Detail::Overview));
     page.optional_line(describe_last_record(image), Some(Tone::Dim));
+    page.add_doubts(review.gather_doubts(image).last_lines(Detail::Overview));
     page
 }
 

@@ -539,7 +539,7 @@ fn describe_given_files(log: &Log) -> String {
     }
 }
 
-/// The last line of an answer about a state. `None` if the state has no time.
+/// Says which state an answer is about. `None` if the state has no time.
 pub(crate) fn describe_last_record(image: &Image) -> Option<String> {
     let end = image.provenance();
     (end.time.0 > 0)

@@ -143,7 +143,10 @@ fn another_authorizer_leaves_every_answer_open() {
     ] {
         let answer = nodes.run("access", question);
         assert_eq!(answer["answer"], Value::Null, "{question}");
-        assert!(answer["summary"].as_str().unwrap().starts_with("Unknown"), "{answer}");
+        let is_denied = question == "User:eve topic:t --operation read";
+        let start =
+            if is_denied { "No, unless the custom authorizer allows it." } else { "Unknown" };
+        assert!(answer["summary"].as_str().unwrap().starts_with(start), "{answer}");
     }
 }
 

@@ -244,7 +244,9 @@ fn a_guessed_min_isr_is_a_doubt_only_with_one_replica_in_sync() {
         folder.expect(&line.replace("{}", "before"), 0, "");
     }
 
-    assert!(folder.run("audit @/before --only under-min-isr").err.contains("at most 2"));
+    let pass = folder.run("audit @/before --only under-min-isr");
+    assert!(pass.out.split("\n\n").next().unwrap().contains("at most 2"), "{}", pass.out);
+    assert_eq!(pass.err, "");
 
     // What looks, or has failed anyway, stays as it is.
     folder.expect("info @/one-down", 0, "Broker 13");

@@ -156,7 +156,10 @@ fn browser_has_the_limits_of_a_past_moment() {
     let mut browser = HeadlessApp::open_inline(&path).unwrap();
     browser.resize(300, 50).wait_for_screen();
     let screen = browser.press("L").wait_for_screen();
-    assert!(screen.contains("Not checked: ") && screen.contains("earlier time"), "{screen}");
+    assert!(
+        screen.contains("Not checked: other nodes and partition data at that time."),
+        "{screen}"
+    );
 }
 
 fn check_formats(path: &Path) -> Verdict {

@@ -94,6 +94,48 @@ fn no_gate_passes_on_a_dead_node() {
 }
 
 #[test]
+fn page_of_a_broker_does_not_clear_a_stop_on_a_dead_node() {
+    let (_temp, node) = copy_of("controller-1");
+    let effect = |question| {
+        let page = ask(&node, question).out;
+        let row = page.lines().find_map(|line| line.trim().strip_prefix("Effect"));
+        row.unwrap_or_else(|| panic!("{page}")).trim().to_owned()
+    };
+    assert!(effect("cat broker:4").starts_with("nothing would stop"));
+
+    put_in_place(&node);
+    assert!(effect("cat broker:4").starts_with("unknown. As of the last record, nothing"));
+    assert!(effect("cat broker:4 --at 135").starts_with("nothing would stop"));
+}
+
+#[test]
+fn page_of_a_broker_does_not_clear_a_stop_beside_an_unread_file() {
+    let (_temp, node) = copy_of("controller-1");
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    fs::copy(archive, node.join("data/backup.tar.zst")).unwrap();
+    let text = assert_status(&node, "whatif 4", 2);
+    assert_eq!(text.matches("backup.tar.zst").count(), 1, "{text}");
+
+    let page = ask(&node, "cat broker:4").out;
+    assert!(
+        page.contains("unknown, because a file was not read. By the others, nothing"),
+        "{page}"
+    );
+}
+
+#[test]
+fn answer_about_a_stop_mentions_an_archive_that_cannot_be_opened() {
+    let (_temp, node) = copy_of("controller-1");
+    let doubt = "leaves out files that could not be read";
+    assert!(!ask(&node, "whatif 4").out.contains(doubt));
+
+    fs::write(node.join("newer.tar.gz"), b"\x1f\x8b\x08\0").unwrap();
+    let page = ask(&node, "whatif 4").out;
+    assert!(page.split("\n\n").next().unwrap().contains(doubt), "{page}");
+    assert!(ask(&node, "cat broker:4").out.contains(doubt));
+}
+
+#[test]
 fn gates_pass_on_a_copy() {
     let (_temp, node) = copy_of("controller-1");
     for (gate, _) in GATES {

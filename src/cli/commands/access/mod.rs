@@ -126,6 +126,9 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
         review.add_dead_node(caveat);
     }
     review.add_contradictions(doubts.contradictions);
+    if args.format == AccessFormat::Text {
+        review.caveats.extend(ctx.notes.caveats());
+    }
     let answer = review.answer(&state).with_strictness(ctx.flags.strict);
 
     ctx.warnings.warn_if_damaged(&state);

@@ -229,13 +229,16 @@ impl CheckReport<'_> {
     /// Computes the answer, from which every format and the exit status follow.
     fn judge(mut self, ctx: &Context) -> Result<Self, Failure> {
         let CheckRequest { check_args, input, .. } = self.request;
+        let mut input_caveats = ctx.notes.caveats();
         let mut findings = self.findings();
         if !self.clusters.is_empty() && self.read_errors.is_empty() {
             let mut unread = ctx.find_unread_files(&check_args.paths, input);
             unread.retain(|caveat| caveat.is_doubt);
             ctx.note_caveats(&unread);
             findings.has_unread_file = !unread.is_empty();
+            input_caveats.extend(unread);
         }
+        findings.input_caveats = &input_caveats;
 
         let progress = TerminalProgress::new("checking", &ctx.interrupted);
         let judged = self.request.check().answer(&findings, &progress);
@@ -255,6 +258,7 @@ impl CheckReport<'_> {
             has_unread_file: !self.read_errors.is_empty(),
             is_recovery_plan: self.recovery_plan.is_some(),
             doubt_about_moment: self.doubt,
+            input_caveats: &[],
             audit_command: &self.request.audit_command,
         }
     }
