@@ -36,11 +36,13 @@ fn assert_passes(command: &str, sample: &str, expected: [usize; 4]) {
     assert_eq!(found, expected, "{command} on {sample}: {counts:?}");
 }
 
+/// A directory below 32 MiB also has each of its different older snapshots checked, and compared
+/// with one more replay. That is seven loads in [`HALF`].
 #[test]
 fn a_diagnosis_takes_each_step_once() {
     for command in ["info", "audit"] {
         assert_passes(command, KEPT, [1, 1, 2, 1]);
-        assert_passes(command, HALF, [2, 1, 2, 1]);
+        assert_passes(command, HALF, [2 + 7, 1, 2 + 7, 1]);
     }
 }
 
@@ -50,7 +52,7 @@ fn a_diagnosis_takes_each_step_once() {
 fn a_page_shares_its_state_and_the_undo_with_its_diagnosis() {
     for command in ["cat broker:4", "cat topic:orders"] {
         assert_passes(command, KEPT, [1, 1, 4, 1]);
-        assert_passes(command, HALF, [2, 1, 4, 1]);
+        assert_passes(command, HALF, [2 + 7, 1, 4 + 7, 1]);
     }
 }
 
@@ -135,8 +137,8 @@ fn an_earlier_moment_is_replayed_from_a_checkpoint() {
     reading.keep_moments();
     run("info --at 2090", dir.path(), &reading);
 
-    // The checkpoint is at about offset 2010.
-    for (command, resumed) in [("info --at 2050", 1), ("info --at 1500", 0)] {
+    // The checkpoints are near the offsets 1015 and 2040.
+    for (command, resumed) in [("info --at 2050", 1), ("info --at 1005", 0)] {
         let (text, counts) = run(command, dir.path(), &reading);
         assert_eq!((counts.undos, counts.resumed_replays), (0, resumed), "{command}");
         assert_eq!(text.into_bytes(), run_in_process(args(command, dir.path()), false).1);
