@@ -113,9 +113,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Whether a record only describes the state that the history of the cluster begins with.
     fn skips_record(&self, record_ref: RecordRef) -> bool {
-        self.covers_cluster
-            && (!self.has_reached_log
-                || self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot()))
+        self.covers_cluster && (!self.has_reached_log || self.log.is_in_snapshot(record_ref))
     }
 
     /// Also reports what the objects share with others, such as a prefixed ACL.
@@ -449,8 +447,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         if fields.is_empty() && change.is_side_effect {
             return;
         }
-        let is_in_snapshot =
-            self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot());
+        let is_in_snapshot = self.log.is_in_snapshot(record_ref);
         let is_migrated =
             change.before.is_none() && self.log.origin(record_ref).is_some_and(|it| it.is_migrated);
         let kind = match (change.before, change.after) {

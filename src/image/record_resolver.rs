@@ -132,7 +132,7 @@ impl<'a> RecordResolver<'a> {
 
     /// Whether the record is in a snapshot, which does not show how its object came to be that way.
     pub(crate) fn is_in_snapshot(self, handle: RecordRef) -> bool {
-        self.0.batch_of_record(handle).is_some_and(|batch| batch.in_snapshot())
+        self.0.is_in_snapshot(handle)
     }
 
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their

@@ -794,6 +794,16 @@ impl Log {
         }
     }
 
+    /// Whether a record is in a snapshot. Its buffer usually shows that, without a search.
+    pub(crate) fn is_in_snapshot(&self, reference: RecordRef) -> bool {
+        match self.buffer_owner(reference.buffer()) {
+            Some(BufferOwner::File(file)) => {
+                self.files.get(file).is_some_and(|file| file.kind.is_snapshot())
+            }
+            _ => self.batch_of_record(reference).is_some_and(|batch| batch.in_snapshot()),
+        }
+    }
+
     /// Rereads a record's value without looking up its batch, for use on millions of records.
     /// Returns `None` if it is unreadable.
     #[inline(always)]

@@ -12,6 +12,7 @@
 //! - [`longest_log`], for an [`Observer`], which must handle each [`PartialChange`].
 
 mod needs;
+mod partition_fields;
 mod redo;
 mod resume;
 mod undo;

@@ -1,5 +1,6 @@
 //! What the files do not show about a state before the oldest snapshot.
 
+use super::partition_fields::UnknownPartitionFields;
 use super::resume::TopicNames;
 use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::broker_lists::list_set_by_change;
@@ -243,7 +244,7 @@ pub(crate) struct Unknowns {
     pub(super) topic_names: TopicNames,
     /// These brokers and partitions are in the image, with placeholders in the given fields.
     pub(super) brokers: BTreeMap<i32, FieldSet>,
-    pub(super) partitions: Arc<foldhash::HashMap<(Uuid, i32), FieldSet>>,
+    pub(super) partitions: Arc<UnknownPartitionFields>,
     /// For each partition, the offset of its last ClearElrRecord and its epoch after that. Such a
     /// record changes the epoch only if there is an ELR, so it cannot be counted back across one.
     pub(super) epochs_after_clear: Arc<foldhash::HashMap<(Uuid, i32), (Offset, i32)>>,
@@ -294,17 +295,17 @@ impl Unknowns {
     }
 
     pub(crate) fn of_partition(&self, topic: Uuid, number: i32) -> FieldSet {
-        self.partitions.get(&(topic, number)).copied().unwrap_or_default()
+        self.partitions.get(topic, number)
     }
 
     /// The partitions that have unknown fields, in no order.
     pub(crate) fn partitions(&self) -> impl Iterator<Item = (Uuid, i32)> {
-        self.partitions.keys().copied()
+        self.partitions.iter().map(|(topic, number, _)| (topic, number))
     }
 
     /// The unknown fields of each partition that has any, in no order.
     pub(crate) fn of_each_partition(&self) -> impl Iterator<Item = FieldSet> {
-        self.partitions.values().copied()
+        self.partitions.iter().map(|(.., fields)| fields)
     }
 
     /// The brokers in the image that have unknown fields, in order.
@@ -388,12 +389,7 @@ impl Unknowns {
     }
 
     pub(super) fn set_partition(&mut self, topic: Uuid, number: i32, fields: FieldSet) {
-        let all = Arc::make_mut(&mut self.partitions);
-        if fields.is_empty() {
-            all.remove(&(topic, number));
-        } else {
-            all.insert((topic, number), fields);
-        }
+        Arc::make_mut(&mut self.partitions).set(topic, number, fields);
     }
 
     /// Notes that no topic has this name, so that it has no configs either.

@@ -60,8 +60,10 @@ impl IdleChecksums {
     #[inline]
     fn at(&self, time: &[u8; 8]) -> u32 {
         let mut crc = self.at_time_zero;
-        for (by_byte, byte) in self.by_position_and_byte.iter().zip(time) {
-            crc ^= by_byte.get(usize::from(*byte)).unwrap_or(&0);
+        let mut bytes = u64::from_le_bytes(*time);
+        for by_byte in &self.by_position_and_byte {
+            crc ^= by_byte.get(usize::from(bytes as u8)).unwrap_or(&0);
+            bytes >>= 8;
         }
         crc
     }
