@@ -35,7 +35,6 @@ use crate::image::{
     RecordResolver, ReplayPass, Resumable, State, UnbrokenState,
 };
 use crate::log::{BaseSnapshot, Log, ServerProperties, may_be_log_file};
-use crate::model::access::AclSet;
 use crate::model::availability::{
     AvailabilityCounts, DirectoryHistory, PartitionKey, PendingTruncation, ReplacedReplica,
     ReplicaKey, find_pending_truncations, is_unclean_election,
@@ -485,7 +484,6 @@ fn run_rules_once(
         context.replaced_replicas.insert(key, (replica, *contents));
     }
     context.pending_truncations.clone_from(&observer.pending_truncations);
-    context.acls = AclSet::from_image(state.image());
     context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
     // Fixes can take another pass over the partitions, and most rules find nothing.

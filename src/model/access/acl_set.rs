@@ -4,10 +4,15 @@ use super::{Acl, Hosts, Principal, Resources, Scope};
 use crate::base::sort::{ranks, sort_by, sort_by_ranks};
 use crate::image::{Broker, Image, Interner, METADATA_VERSION};
 use crate::kafka::codes::{AclOperation, AclResourceType};
+use crate::kafka::is_legal_topic_name;
+use crate::record::{AccessControlEntryRecord, MetadataRecord};
+use crate::source::RecordRef;
 use foldhash::HashMap;
+use foldhash::fast::RandomState;
 use rayon::prelude::*;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::BuildHasher as _;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -47,12 +52,35 @@ pub struct AclSet {
 impl AclSet {
     /// The ACLs of a state.
     pub fn from_image(image: &Image) -> Self {
+        Self::from_records(image, records_in_file_order(image), brokers_support_ranges(image))
+    }
+
+    /// Only those that are for everyone, are on the cluster or on all topics, have an invalid name
+    /// or host, or may have a duplicate. These are few, and far quicker to index than all.
+    pub(crate) fn unusual_in(image: &Image) -> Self {
         let supports_ranges = brokers_support_ranges(image);
+        let hasher = RandomState::default();
+        let mut unusual = Vec::new();
+        let mut ordinary = Vec::new();
+        for record in records_in_file_order(image) {
+            let Some(MetadataRecord::AccessControlEntry(entry)) = image.records().read(record)
+            else {
+                continue;
+            };
+            match hash_if_ordinary(&entry, supports_ranges, &hasher) {
+                Some(hash) => ordinary.push((hash, record)),
+                None => unusual.push(record),
+            }
+        }
 
-        // In the order of their IDs, the records are scattered all over the files.
-        let mut records = Vec::from_iter(image.acls().values().copied());
-        records.sort_unstable();
+        ordinary.sort_unstable_by_key(|(hash, _)| *hash);
+        for alike in ordinary.chunk_by(|a, b| a.0 == b.0).filter(|alike| alike.len() > 1) {
+            unusual.extend(alike.iter().map(|(_, record)| *record));
+        }
+        Self::from_records(image, unusual, supports_ranges)
+    }
 
+    fn from_records(image: &Image, records: Vec<RecordRef>, supports_ranges: bool) -> Self {
         let mut texts = Interner::default();
         let mut acls = Vec::with_capacity(records.len());
         for record in records {
@@ -278,6 +306,36 @@ impl AclSet {
         });
         others.into_iter().min_by_key(|other| other.is_allow())
     }
+}
+
+/// In the order of their IDs, the records are scattered all over the files.
+fn records_in_file_order(image: &Image) -> Vec<RecordRef> {
+    let mut records = Vec::from_iter(image.acls().values().copied());
+    records.sort_unstable();
+    records
+}
+
+/// A hash of the binding, unless the ACL is unusual by itself.
+fn hash_if_ordinary(
+    entry: &AccessControlEntryRecord<'_>,
+    supports_ranges: bool,
+    hasher: &RandomState,
+) -> Option<u64> {
+    let principal = entry.principal.to_str();
+    let name = entry.resource_name.to_str();
+    let host = entry.host.to_str();
+    let has_ordinary_resource = match AclResourceType(entry.resource_type) {
+        AclResourceType::TOPIC => is_legal_topic_name(&name),
+        AclResourceType::CLUSTER => false,
+        _ => true,
+    };
+    let is_ordinary = has_ordinary_resource
+        && principal.contains(':')
+        && principal != "User:*"
+        && Hosts::parse(&host, supports_ranges).is_ok();
+
+    let codes = [entry.resource_type, entry.pattern_type, entry.operation, entry.permission_type];
+    is_ordinary.then(|| hasher.hash_one((principal, name, host, codes)))
 }
 
 /// Sorts by scope, binding and record.

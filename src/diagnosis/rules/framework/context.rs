@@ -116,12 +116,12 @@ pub struct Context<'a> {
     pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
     /// Each broker's static configs, from its registration or its file, beside its dynamic ones.
     pub(crate) broker_configs: BrokerConfigs<'a>,
-    /// Sorted by resource pattern. Empty during the partition pass.
-    pub acls: AclSet,
     /// The changes that have begun and not ended. Empty during the partition pass.
     pub operations: Operations,
     pub(crate) node_presence: Option<&'a BTreeMap<NodeId, Presence>>,
     nodes: BrokerMap<NodeProfile>,
+    all_acls: OnceLock<AclSet>,
+    unusual_acls: OnceLock<AclSet>,
     features: OnceLock<ClusterFeatures>,
     next_restart: OnceLock<Option<NextRestart>>,
     activity: OnceLock<LogActivity>,
@@ -192,10 +192,11 @@ impl<'a> Context<'a> {
             pending_truncations: BTreeMap::new(),
             broker_configs: BrokerConfigs::new(state.image(), current_files)
                 .assuming_release(overrides.active_controller_release),
-            acls: AclSet::default(),
             operations: Operations::default(),
             node_presence: None,
             nodes: find_profiles(state.image(), server_properties.into_iter().chain(node_configs)),
+            all_acls: OnceLock::new(),
+            unusual_acls: OnceLock::new(),
             features: OnceLock::new(),
             next_restart: OnceLock::new(),
             activity: OnceLock::new(),
@@ -222,6 +223,16 @@ impl<'a> Context<'a> {
 
     pub(crate) fn log(&self) -> &'a Log {
         self.image().log()
+    }
+
+    /// Prefer [`Self::unusual_acls`] in a rule that always runs.
+    pub(crate) fn all_acls(&self) -> &AclSet {
+        self.all_acls.get_or_init(|| AclSet::from_image(self.image()))
+    }
+
+    /// See [`AclSet::unusual_in`]. They decide all that is allowed to everyone.
+    pub(crate) fn unusual_acls(&self) -> &AclSet {
+        self.unusual_acls.get_or_init(|| AclSet::unusual_in(self.image()))
     }
 
     /// The roles and the release of a node.

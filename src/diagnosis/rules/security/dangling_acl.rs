@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (resources, acls) in context.acls.by_pattern() {
+    for (resources, acls) in context.all_acls().by_pattern() {
         // Prefixed ACLs are meant to cover future resources.
         if !resources.is_single || !resources.can_exist() {
             continue;

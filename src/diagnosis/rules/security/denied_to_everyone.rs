@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Che
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
+    for acl in context.unusual_acls().iter() {
         let denies_all = acl.binding.operation == AclOperation::ALL_OPERATIONS && !acl.is_allow();
         if denies_all && acl.scope.is_everyone_everywhere() && !acl.has_untyped_principal() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());

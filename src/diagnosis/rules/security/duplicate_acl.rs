@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("duplicate-acl", Severity::Error, Check::Sta
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (acl, by) in context.acls.duplicates() {
+    for (acl, by) in context.unusual_acls().duplicates() {
         violations.add_lazy(|| {
             let detail = format!("{} (duplicate of {})", acl.describe(), by.id);
             (Id::Acl(acl.id), acl.record, detail)

@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("misnamed-cluster-acl",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
+    for acl in context.unusual_acls().iter() {
         if acl.scope.resources.is_misnamed_cluster() {
             let detail = format!("{}, named {}", acl.describe(), acl.binding.resource_name);
             violations.add(Id::Acl(acl.id), acl.record, detail);

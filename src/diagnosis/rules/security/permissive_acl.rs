@@ -20,11 +20,12 @@ pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
+    for acl in context.unusual_acls().iter() {
         if !acl.is_allow() || !acl.scope.is_everyone_everywhere() {
             continue;
         }
-        let mut granted = acl.operations().filter(|it| context.acls.allows(&acl.scope, *it));
+        let mut granted =
+            acl.operations().filter(|it| context.unusual_acls().allows(&acl.scope, *it));
         if !granted.all(is_harmless_operation) {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }

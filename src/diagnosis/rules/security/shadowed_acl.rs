@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (acl, by) in context.acls.find_shadowed() {
+    for (acl, by) in context.all_acls().find_shadowed() {
         violations.add_lazy(|| {
             let link = if acl.is_allow() == by.is_allow() { "and so does" } else { "but" };
             let detail = format!("{}, {link} {}, which {}", acl.describe(), by.id, by.describe());

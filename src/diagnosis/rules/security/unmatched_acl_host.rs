@@ -20,9 +20,10 @@ pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Che
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
+    for acl in context.unusual_acls().iter() {
         if acl.scope.hosts == Hosts::Nobody
-            && let Err(reason) = Hosts::parse(&acl.binding.host, context.acls.supports_ranges)
+            && let Err(reason) =
+                Hosts::parse(&acl.binding.host, context.unusual_acls().supports_ranges)
         {
             let detail = format!("{}: {reason}", acl.describe());
             violations.add(Id::Acl(acl.id), acl.record, detail);

@@ -15,7 +15,8 @@ pub(crate) const RULE: Rule = rule!("unmatched-acl-topic", Severity::Warning, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (_, acls) in context.acls.by_pattern().filter(|(it, _)| it.is_impossible_topic()) {
+    for (_, acls) in context.unusual_acls().by_pattern().filter(|(it, _)| it.is_impossible_topic())
+    {
         for acl in acls {
             violations.add_lazy(|| {
                 let detail = format!("{}, but no topic can have such a name", acl.describe());

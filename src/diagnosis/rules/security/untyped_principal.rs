@@ -20,7 +20,7 @@ pub(crate) const RULE: Rule = rule!("untyped-principal", Severity::Error, Check:
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
+    for acl in context.unusual_acls().iter() {
         if acl.has_untyped_principal() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }

@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("wildcard-topic-acl", Severity::Info, Check:
 const CHANGES: [AclOperation; 3] = [AclOperation::WRITE, AclOperation::DELETE, AclOperation::ALTER];
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for acl in context.acls.iter() {
+    for acl in context.all_acls().iter() {
         let resources = &acl.scope.resources;
         let is_on_every_topic =
             resources.resource_type == AclResourceType::TOPIC && resources.is_entire_type();
@@ -27,7 +27,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
 
         let mut changes = acl.operations().filter(|operation| CHANGES.contains(operation));
-        if changes.any(|operation| context.acls.allows(&acl.scope, operation)) {
+        if changes.any(|operation| context.all_acls().allows(&acl.scope, operation)) {
             violations.add_lazy(|| (Id::Acl(acl.id), acl.record, acl.describe()));
         }
     }
