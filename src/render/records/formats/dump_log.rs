@@ -148,10 +148,15 @@ fn write_fields_of_magic_2(header: &BatchHeader, out: &mut String) {
     out.add("baseOffset: ").add_number(header.base_offset.0);
     out.add(" lastOffset: ").add_number(header.last_offset().0);
     out.add(" count: ").add_number(header.record_count);
-    out.add(" baseSequence: ").add_number(header.base_sequence);
-    out.add(" lastSequence: ").add_number(header.last_sequence());
-    out.add(" producerId: ").add_number(header.producer_id);
-    out.add(" producerEpoch: ").add_number(header.producer_epoch);
+    if header.base_sequence == -1 && header.producer_id == -1 && header.producer_epoch == -1 {
+        // Controllers are no producers, so all their batches have this.
+        out.add(" baseSequence: -1 lastSequence: -1 producerId: -1 producerEpoch: -1");
+    } else {
+        out.add(" baseSequence: ").add_number(header.base_sequence);
+        out.add(" lastSequence: ").add_number(header.last_sequence());
+        out.add(" producerId: ").add_number(header.producer_id);
+        out.add(" producerEpoch: ").add_number(header.producer_epoch);
+    }
     out.add(" partitionLeaderEpoch: ").add_number(header.epoch.0);
     out.add(" isTransactional: ").add_bool(header.is_transactional());
     out.add(" isControl: ").add_bool(header.is_control());
