@@ -23,7 +23,7 @@ type Slot = usize;
 pub(crate) struct KeyValuesByOwner<O, V> {
     slots: Arc<BTreeMap<O, Slot>>,
     /// `None` in the free slots.
-    settings: Vec<Option<Settings<V>>>,
+    settings: Arc<Vec<Option<Settings<V>>>>,
     free_slots: Vec<Slot>,
     /// The owner that was last given a setting. Its records usually follow each other.
     last_owner: Option<(O, Slot)>,
@@ -34,7 +34,7 @@ impl<O, V> Default for KeyValuesByOwner<O, V> {
     fn default() -> Self {
         Self {
             slots: Arc::default(),
-            settings: Vec::new(),
+            settings: Arc::default(),
             free_slots: Vec::new(),
             last_owner: None,
             keys: Interner::default(),
@@ -88,11 +88,12 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
     ) -> Option<V> {
         if let Some(value) = value {
             let slot = self.find_or_add_slot(owner);
-            let settings = Arc::make_mut(self.settings[slot].get_or_insert_default());
-            return settings.insert(Arc::clone(key), value);
+            let settings = Arc::make_mut(&mut self.settings)[slot].get_or_insert_default();
+            return Arc::make_mut(settings).insert(Arc::clone(key), value);
         }
 
-        let settings = Arc::make_mut(self.settings[*self.slots.get(owner)?].as_mut()?);
+        let slot = *self.slots.get(owner)?;
+        let settings = Arc::make_mut(Arc::make_mut(&mut self.settings)[slot].as_mut()?);
         let before = settings.remove(key);
         if settings.is_empty() {
             self.remove_owner(owner);
@@ -109,7 +110,7 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
 
         let slot = *Arc::make_mut(&mut self.slots).entry(owner.clone()).or_insert_with(|| {
             self.free_slots.pop().unwrap_or_else(|| {
-                self.settings.push(None);
+                Arc::make_mut(&mut self.settings).push(None);
                 self.settings.len() - 1
             })
         });
@@ -123,7 +124,7 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
         Arc::make_mut(&mut self.slots).remove(owner);
         self.free_slots.push(slot);
         self.last_owner = None;
-        self.settings[slot].take()
+        Arc::make_mut(&mut self.settings)[slot].take()
     }
 }
 
