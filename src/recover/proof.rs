@@ -3,7 +3,7 @@
 
 use super::{NoteCode, Reason, RecoveryPlan, Refusal, lockout};
 use crate::base::problem::{Code, Severity};
-use crate::base::text::{join_examples, join_with_noun};
+use crate::base::text::{ShortForm, join_with_noun};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, Node};
 use crate::log::{BACKUP_DIR_PREFIX, Log, LogOptions, METADATA_DIR};
@@ -12,7 +12,6 @@ use crate::predict::{
     Obstacle, Outcome, PartitionOutcome, RemovalCause, Safety, StartCondition, verdict,
 };
 use crate::source::Overlay;
-use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
@@ -167,22 +166,18 @@ fn check_losses_are_announced(outcome: &Outcome, repair: &Repair<'_>) -> Result<
 
 fn note_removals(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
     for removal in &diagnosis.removals {
-        let partitions = name_partitions(&removal.partitions);
-        match &removal.cause {
-            RemovalCause::Retention(setting) => {
-                repair.notes.add(NoteCode::ShortRetention, setting, partitions);
-            }
+        let (code, subject) = match &removal.cause {
+            RemovalCause::Retention(setting) => (NoteCode::ShortRetention, setting.to_string()),
             RemovalCause::File(kind) => {
                 let brokers = join_with_noun("broker", &Vec::from_iter(&removal.brokers));
-                let files = format!("{} on {brokers}", kind.name());
-                repair.notes.add(NoteCode::ReplicaFiles, files, partitions);
+                (NoteCode::ReplicaFiles, format!("{} on {brokers}", kind.name()))
             }
-        }
+        };
+        let names = removal.partitions.iter().map(|(topic, number)| format!("{topic}-{number}"));
+        let partitions = ShortForm::of_names(&Vec::from_iter(names));
+        let item = repair.notes.add(code, subject, partitions.full());
+        item.short_form = Some(partitions);
     }
-}
-
-fn name_partitions(partitions: &BTreeSet<(String, i32)>) -> String {
-    join_examples(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
 }
 
 fn note_remaining_problems(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {

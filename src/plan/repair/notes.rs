@@ -3,6 +3,7 @@
 use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, Command, Defect};
+use crate::base::text::ShortForm;
 use crate::model::Kind;
 use itertools::Itertools as _;
 use serde::Serialize;
@@ -323,6 +324,9 @@ pub struct NoteItem {
     /// The name of the topic, if the item is one whose retention is turned off.
     #[serde(skip)]
     pub(crate) topic_name: Option<String>,
+    /// How a page without `-v` shortens a list in the detail.
+    #[serde(skip)]
+    pub(crate) short_form: Option<ShortForm>,
 }
 
 #[derive(Default)]
@@ -362,6 +366,7 @@ impl Notes {
             damaged_batch: None,
             access_kind: None,
             topic_name: None,
+            short_form: None,
         });
         &mut items[index]
     }

@@ -87,7 +87,8 @@ fn item_rows(note: &Note, verbose: bool) -> Vec<Row> {
 
     let mut rows = Vec::new();
     for item in &note.items[..shown] {
-        rows.push(Row::bullet(match &*item.detail {
+        let detail = Detail::from_verbose(verbose).shorten(item.detail.clone(), &item.short_form);
+        rows.push(Row::bullet(match &*detail {
             "" => item.subject.clone(),
             detail => format!("{} ({detail})", item.subject),
         }));

@@ -8,7 +8,7 @@ use crate::support::{case, member_paths, project, samples, subdirs, sweep, unpac
 use itertools::Itertools as _;
 use kraftlens::Uuid;
 use kraftlens::internal::cli::run_in_process;
-use kraftlens::internal::record::record;
+use kraftlens::internal::record::{RecordBuilder, record};
 use kraftlens::internal::tui::HeadlessApp;
 use std::path::{Path, PathBuf};
 
@@ -144,15 +144,17 @@ fn an_unproven_start_does_not_begin_with_an_all_clear() {
     assert!(ran.status == 2 && ran.out.starts_with("Cannot tell"), "{}", ran.out);
 }
 
+/// An unfenced broker without log directories.
+fn registration(id: i32) -> RecordBuilder {
+    record("RegisterBrokerRecord", 3)
+        .set("BrokerId", id)
+        .set("BrokerEpoch", 1i64)
+        .set("Features", vec![builder::feature_range("metadata.version", 7, 33)])
+        .set("Fenced", false)
+}
+
 /// Broker 100 is down, and each of these brokers leads one of its partitions.
 fn write_outage(dir: &Path, leaders: &[i32]) {
-    let registration = |id: i32| {
-        record("RegisterBrokerRecord", 3)
-            .set("BrokerId", id)
-            .set("BrokerEpoch", 1i64)
-            .set("Features", vec![builder::feature_range("metadata.version", 7, 33)])
-            .set("Fenced", false)
-    };
     let mut records = vec![feature("metadata.version", 23), registration(100)];
     records.extend(leaders.iter().map(|&id| registration(id)));
     records.push(topic("orders", T));
@@ -225,8 +227,7 @@ fn a_step_names_every_broker_that_it_acts_on() {
 
 /// Broker 100 is down, and these partitions of each topic are being moved to it from broker 1.
 fn write_stalled_reassignment(dir: &Path, topic_count: u8, partitions: &[i32]) {
-    let broker = |id| builder::broker(id, 0, 33, "a", &[]);
-    let mut records = vec![feature("metadata.version", 21), broker(1), broker(100)];
+    let mut records = vec![feature("metadata.version", 23), registration(1), registration(100)];
     for number in 0..topic_count {
         let mut id = Uuid([7; 16]);
         id.0[0] = number;
@@ -235,11 +236,15 @@ fn write_stalled_reassignment(dir: &Path, topic_count: u8, partitions: &[i32]) {
             records.push(partition(id, index, &[1]));
         }
         for &index in partitions {
-            let change = builder::partition_change(index).set("TopicId", id);
-            records.push(change.set("Replicas", vec![1, 100]).set("AddingReplicas", vec![100]));
+            let change = builder::partition_change(index)
+                .set("TopicId", id)
+                .set("Replicas", vec![1, 100])
+                .set("AddingReplicas", vec![100])
+                .set("Directories", vec![builder::D1; 2]);
+            records.push(change);
         }
     }
-    records.push(record("FenceBrokerRecord", 0).set("Id", 100).set("Epoch", 10i64));
+    records.push(record("FenceBrokerRecord", 0).set("Id", 100).set("Epoch", 1i64));
 
     let mut log = builder::LogBuilder::default();
     log.append(builder::WRITE_TIME, &records);
@@ -276,14 +281,20 @@ fn partitions_that_would_fill_the_screen_are_listed_on_request() {
 
 #[test]
 fn a_remedy_names_every_node_to_pass() {
-    let drill = Drill::startable();
-    let ids = [11, 13, 15, 17, 19, 21];
-    let brokers = ids.map(|id| builder::broker(id, 0, 33, "a", &[]));
-    drill.append("", &brokers);
+    let temp = tempfile::tempdir().unwrap();
+    let log = temp.path().join("log");
+    let mut records = vec![feature("metadata.version", 23)];
+    records.extend([11, 13, 15, 17, 19, 21].map(registration));
+    builder::write(&log, &records);
+    let file = temp.path().join("controller.properties");
+    let configs = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
+        listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@a:9093,2@b:9093,3@c:9093\n";
+    std::fs::write(&file, configs).unwrap();
 
-    let ran = kraftlens(["verify", arg(drill.root()), "--require-safe-start"]);
-    let remedy = "pass the log directories of nodes 11, 13, 15, 17, 19 and 21";
-    assert_shows(&(ran.out + &ran.err), remedy);
+    let ran =
+        kraftlens(["verify", arg(&log), "--require-safe-start", "--server-properties", arg(&file)]);
+    let remedy = "pass the log directories of nodes 2, 3, 11, 13, 15, 17, 19 and 21";
+    assert_shows(&ran.out, remedy);
 }
 
 #[test]
