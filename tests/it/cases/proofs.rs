@@ -323,7 +323,7 @@ fn changed_retention_names_the_topic_and_the_setting_and_gets_a_backup() {
     ] {
         let (_temp, dir) = saved(&format!("retention/{name}"));
         assert_unproven(&dir, "retention");
-        let gate = kraftlens(["verify", arg(&dir), "--require-safe-start"]).err;
+        let gate = kraftlens(["verify", arg(&dir), "--require-safe-start"]).out;
         assert!(gate.contains(setting) && gate.contains("topic orders"), "{gate}");
         assert_eq!(outline(&audit(&dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
     }

@@ -157,7 +157,7 @@ fn an_empty_folder_is_an_error_only_in_place_of_all_files() {
 
     let unit = format!("{FILES}/controller-1.properties {empty} --fail-on error");
     let (text, _) = folder.expect(&format!("audit @/before {unit}"), 0, "No problems");
-    assert!(text.err.contains("there is no server.properties in"), "{}", text.err);
+    assert!(text.out.contains("There is no server.properties in"), "{}", text.out);
     folder.expect(&format!("audit @/one-down {unit}"), 2, "Cannot tell");
 }
 

@@ -60,10 +60,14 @@ fn a_foreign_file_gets_a_note_and_an_example_does_not() {
 
     let foreign = folder.read("after/broker-4.properties").replace("node.id=4", "node.id=44");
     folder.write("near-miss/staging.properties", foreign);
-    for line in [gate.as_str(), "list @/near-miss topics", "audit @/near-miss"] {
+    for line in [gate.as_str(), "list @/near-miss topics"] {
         let output = folder.expect(line, 0);
         assert!(output.err.contains("staging.properties"), "{line}: {}", output.err);
     }
+
+    let pass = folder.expect("audit @/near-miss", 0);
+    assert!(pass.out.split("\n\n").next().unwrap().contains("staging.properties"), "{}", pass.out);
+    assert_eq!(pass.err, "");
 }
 
 #[test]
