@@ -13,7 +13,6 @@ mod file_selection;
 mod follow;
 mod kafka_recovery;
 mod moment;
-mod plan_container;
 pub(crate) mod reading;
 mod salvage;
 mod side_files;
@@ -64,6 +63,7 @@ pub(crate) use file_selection::joined::{
     BatchSource, BridgedGap, DatedProperties, JoinedBatch, JoinedParts, Resumption,
 };
 pub use file_selection::joined::{CopySeries, MomentRange};
+pub(crate) use file_selection::plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub(crate) use file_selection::reset::{FormerLog, Reset, ResetKind};
 pub(crate) use file_selection::rewound::{Rewind, RewindKey};
 pub(crate) use file_selection::scan_and_salvage_file;
@@ -72,7 +72,6 @@ pub(crate) use follow::{LogFollower, LogUpdate};
 pub use kafka_recovery::log_loader::{RecoveredLog, RecoveryFailure, simulate_dir_recovery};
 pub use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
-pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub use reading::{PassCounts, Reading};
 pub use salvage::trust_mode::TrustMode;
 pub use side_files::assumed_configs::AssumedConfigs;

@@ -17,7 +17,9 @@ use crate::log::checks::segments::{
 use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::discovery::file_type::{FileContent, classify, kind_of_snapshot};
 use crate::log::file::file_name;
-use crate::log::plan_container::{PLAN_HEAD_BYTES, PlanContainer, PlanIdentity, starts_like_plan};
+use crate::log::file_selection::plan_container::{
+    PLAN_HEAD_BYTES, PlanContainer, PlanIdentity, starts_like_plan,
+};
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, is_data_partition};

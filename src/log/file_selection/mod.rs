@@ -7,6 +7,7 @@ mod errors;
 pub(super) mod file_groups;
 pub(super) mod joined;
 pub(super) mod loader;
+pub(super) mod plan_container;
 pub(super) mod reset;
 pub(super) mod rewound;
 pub(super) mod snapshot_probe;

@@ -16,7 +16,7 @@ use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::zeros::is_all_zero;
 use crate::log::batch::header::{BatchHeader, Codec};
 use crate::log::file::{file_name, has_metadata_dir_name};
-use crate::log::plan_container::PlanIdentity;
+use crate::log::file_selection::plan_container::PlanIdentity;
 use crate::source::{LinkError, Links, Storage};
 use serde_json::Value;
 use std::collections::BTreeMap;

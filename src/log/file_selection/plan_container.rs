@@ -2,9 +2,9 @@
 //!
 //! It is read here so that every command can show the state in it. `recover` interprets the JSON.
 
-use super::{FileKind, java_text};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};
+use crate::log::{FileKind, java_text};
 use crc32c::crc32c_append;
 use serde::Deserialize;
 use std::path::Path;
