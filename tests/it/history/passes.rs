@@ -1,13 +1,14 @@
 //! How often a command reads the same records, and that what a reading keeps changes no answer.
 
+use super::one_story::Unpacked;
 use super::rewind::KEPT;
 use crate::cli::arg;
 use crate::support::large::busy::write_week;
 use crate::support::large::nodes::{batch, config_record, version_record, write_snapshot};
-use crate::support::project;
+use crate::support::{project, walk};
 use kraftlens::internal::cli::{run_in_process, run_with_reading};
 use kraftlens::internal::log::{PassCounts, Reading};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Like [`KEPT`], but it has many snapshots.
 const HALF: &str = "sample-snapshots/aged/kept-half";
@@ -73,6 +74,22 @@ fn a_history_is_one_undo_and_one_replay() {
 fn a_diff_replays_only_its_two_states() {
     assert_passes("diff --from 790", KEPT, [1, 1, 2, 0]);
     assert_passes("diff --from 790", HALF, [2, 1, 2, 0]);
+}
+
+/// Without snapshots, both states are read from offset 0. The election is in the batch at 267.
+#[test]
+fn a_diff_finds_an_election_just_after_its_first_state() {
+    let files = Unpacked::new("cleaned.tar.zst", "unclean");
+    let dir = PathBuf::from(files.path("whole"));
+    for file in walk(&dir).iter().filter(|file| arg(file).ends_with(".checkpoint")) {
+        std::fs::remove_file(file).unwrap();
+    }
+
+    for (command, has_election) in [("diff --from 266", true), ("diff --from 290", false)] {
+        let (text, counts) = run(command, &dir, &Reading::default());
+        assert_eq!(text.contains("unclean election at"), has_election, "{text}");
+        assert_eq!(counts.resumed_replays, 1, "{command}");
+    }
 }
 
 #[test]
