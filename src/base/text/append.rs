@@ -8,6 +8,7 @@ pub(crate) trait Append {
     fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
     fn add_bool(&mut self, value: bool) -> &mut Self;
     fn add_uuid(&mut self, id: Uuid) -> &mut Self;
+    fn add_blanks(&mut self, count: usize) -> &mut Self;
 }
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters,
@@ -54,6 +55,14 @@ impl Append for String {
     #[inline]
     fn add_bool(&mut self, value: bool) -> &mut Self {
         if value { self.add("true") } else { self.add("false") }
+    }
+
+    fn add_blanks(&mut self, count: usize) -> &mut Self {
+        const BLANKS: &str = "                                ";
+        for _ in 0..count / BLANKS.len() {
+            self.push_str(BLANKS);
+        }
+        self.add(&BLANKS[..count % BLANKS.len()])
     }
 
     fn add_uuid(&mut self, id: Uuid) -> &mut Self {

@@ -150,12 +150,24 @@ impl<'a> BrokerPartitionCounter<'a> {
         name: PartitionName<'a>,
         PartitionContext { view, state, .. }: &PartitionContext<'_>,
     ) {
+        let are_all_in_sync = view.isr == view.replicas;
         for broker in view.replicas.iter() {
-            self.entry(broker, name).replicas += 1;
+            let counts = self.entry(broker, name);
+            counts.replicas += 1;
+            if are_all_in_sync {
+                counts.in_sync += 1;
+            }
         }
-        for broker in view.isr.iter() {
-            self.entry(broker, name).in_sync += 1;
+        if !are_all_in_sync {
+            view.isr.iter().for_each(|broker| self.entry(broker, name).in_sync += 1);
         }
+        if !state.is_offline() {
+            self.entry(state.leader().0, name).leaderships += 1;
+        }
+        if !state.is_reassigning() && !state.has_elr_or_last_known() {
+            return;
+        }
+
         for broker in view.adding.iter().chain(view.removing.iter()) {
             self.entry(broker, name).reassigning += 1;
         }
@@ -167,9 +179,6 @@ impl<'a> BrokerPartitionCounter<'a> {
             if replicas.contains(broker) {
                 self.entry(broker, name).in_elr_or_last_known += 1;
             }
-        }
-        if !state.is_offline() {
-            self.entry(state.leader().0, name).leaderships += 1;
         }
     }
 

@@ -397,7 +397,7 @@ impl TextLayout<'_, '_> {
             let cell = if self.table.screen_width.is_some() { &column.cut(cell) } else { cell };
             let blanks = column.width.saturating_sub(cell_width(cell));
             let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
-            line.extend(std::iter::repeat_n(' ', pending_blanks + before));
+            line.add_blanks(pending_blanks + before);
             line.push_str(cell);
             pending_blanks = after + COLUMN_GAP;
         }

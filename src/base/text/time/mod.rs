@@ -179,12 +179,15 @@ pub(crate) struct BareTime(pub Timestamp);
 
 impl fmt::Display for BareTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = ZonedRfc3339(self.0).to_string();
-        match text.split_once('T') {
-            None => f.write_str(&text),
-            Some((_, clock)) if f.alternate() => f.write_str(clock.get(..8).unwrap_or(clock)),
-            Some((day, clock)) => write!(f, "{day} {}", clock.get(..8).unwrap_or(clock)),
+        let is_shifted = zone_offset_ms(self.0) / 60_000 != 0 && WallTime::new(self.0).is_some();
+        let time = Rfc3339(if is_shifted { wall_clock(self.0) } else { self.0 });
+        let mut buffer = [0; 24];
+        let Some(text) = time.write_into(&mut buffer) else { return time.fmt(f) };
+        if !f.alternate() {
+            f.write_str(&text[..10])?;
+            f.write_str(" ")?;
         }
+        f.write_str(&text[11..19])
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::base::broker_map::BrokerMap;
 use crate::base::ids::Uuid;
-use crate::image::{Broker, BrokerState, Image, PartitionView};
+use crate::image::{Broker, BrokerState, Directories, Image, PartitionView};
 use itertools::Itertools as _;
 use std::collections::HashMap;
 
@@ -112,6 +112,19 @@ impl BrokerIndex {
             #[inline(always)]
             |(broker, id)| (broker, self.directory_status(broker, id)),
         )
+    }
+
+    /// A bit for each status but `Online` that the directory of a replica has.
+    #[inline(always)]
+    pub(crate) fn faulty_dir_bits(&self, view: &PartitionView<'_>) -> u8 {
+        let Directories::Listed(ids) = view.directories else { return 0 };
+        let mut ids = ids.iter();
+        let mut bits = 0;
+        for broker in view.replicas {
+            let Some(id) = ids.next() else { break };
+            bits |= 1 << self.directory_status(broker, id) as u8;
+        }
+        bits & !(1 << DirectoryStatus::Online as u8)
     }
 
     #[inline(always)]

@@ -21,8 +21,7 @@ pub struct PartitionContext<'a> {
     pub view: PartitionView<'a>,
     /// The leader's effective min.insync.replicas, and its source.
     pub min_isr: (i32, ConfigSource),
-    /// A bit for each `DirectoryStatus` that one of its replicas is in.
-    dir_status_bits: u8,
+    faulty_dir_bits: u8,
     degradation_cause: OnceCell<DegradationCause>,
 }
 
@@ -51,8 +50,7 @@ impl<'a> PartitionContext<'a> {
         topic_min_isr: Option<i32>,
     ) -> Self {
         let view = context.image().records().partition_view(state);
-        let dir_status_bits =
-            context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
+        let faulty_dir_bits = context.brokers.faulty_dir_bits(&view);
         let mut min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
         if let Some(candidates) = context.candidate_min_isrs
             && topic_min_isr.is_none()
@@ -66,7 +64,7 @@ impl<'a> PartitionContext<'a> {
             state,
             view,
             min_isr,
-            dir_status_bits,
+            faulty_dir_bits,
             degradation_cause: OnceCell::new(),
         }
     }
@@ -164,9 +162,9 @@ impl<'a> PartitionContext<'a> {
         refuses_writes(self.state, self.min_isr.0, self.context.image())
     }
 
-    /// Whether any replica is in such a directory.
+    /// Whether any replica is in a directory with this fault.
     pub(crate) fn has_dir_status(&self, directory: DirectoryStatus) -> bool {
-        self.dir_status_bits & 1 << directory as u8 != 0
+        self.faulty_dir_bits & 1 << directory as u8 != 0
     }
 
     /// The brokers whose replica is in such a directory.
