@@ -242,11 +242,13 @@ mod tests {
 
     #[test]
     fn runs_stand_for_exactly_their_records() {
-        let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/aged/kept");
+        // Only a segment of at least `MIN_FILE_SIZE` has blocks.
+        let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots");
+        let sample = samples.join("demo/controller-3001/__cluster_metadata-0");
         let log = Log::open(&sample, &LogOptions::default()).unwrap();
         log.decode_partition_changes_before(Offset(i64::MAX));
 
-        let mut changes_in_runs = 0;
+        let mut changes_in_runs = 0usize;
         for batch in log.batches() {
             let mut records = batch.records().map(Result::unwrap);
             for item in batch.items() {
@@ -254,7 +256,7 @@ mod tests {
                     BatchItem::Changes(run) => {
                         let covered = Vec::from_iter(records.by_ref().take(run.rows.len()));
                         assert_run_equals(run, &covered);
-                        changes_in_runs += covered.len();
+                        changes_in_runs = changes_in_runs.saturating_add(covered.len());
                     }
                     BatchItem::Record(record) => {
                         assert_eq!(record.reference, records.next().unwrap().reference);
