@@ -53,7 +53,7 @@ impl DiffQuestion<'_, '_> {
         let uncounted = totals.unrated_object_count();
         if totals.changes == 0 {
             let found = counted(Thousands(uncounted), "change that is", "changes that are");
-            return format!("Found {found} not fully known.");
+            return format!("Found {found} not fully known, and therefore unrated.");
         }
 
         // The risks count the others.
