@@ -17,8 +17,6 @@ use crate::base::text::{Thousands, counted, sentence_to_clause};
 use crate::diagnosis::without_older_records;
 use crate::plan::{Assessment, Premises};
 
-const UNREADABLE_INPUT: &str = "this answer leaves out files that could not be read";
-
 /// Why no step can be judged on these files.
 pub(crate) enum Obstacle {
     /// They are older than `--max-age` allows. The text is a clause.
@@ -92,6 +90,9 @@ impl StepBasis<'_> {
         if defects.has_damage_errors() {
             answer.add_doubt(Doubt::LostRecords);
         }
+        if self.assessment.cluster.has_unreadable_input {
+            answer.add_doubt(Doubt::UnreadFile);
+        }
         answer.with_caveats(self.file_caveats.iter().cloned()).with_doubts(self.file_doubt)
     }
 
@@ -121,10 +122,7 @@ impl StepBasis<'_> {
 
         let mut assumptions = Vec::from_iter(wording.assumption);
         assumptions.extend(self.describe_lag());
-        if self.file_doubt.is_none() && self.assessment.cluster.has_unreadable_input {
-            let audit = self.audit_command;
-            assumptions.push(format!("{UNREADABLE_INPUT}. To list them, run `{audit}`"));
-        }
+        open.extend(self.describe_unreadable_files());
         assumptions.extend(describe_assumed_values(&self.assessment.cluster.best_node().log));
         let mut doubts = Doubts {
             open,
@@ -164,9 +162,16 @@ impl StepBasis<'_> {
     /// What is in doubt and why no step is safe, for formats that have only rows.
     pub(crate) fn explain_status(self, answer: &Answer) -> Vec<String> {
         let mut reasons = Vec::from_iter(answer.doubtful_caveats().map(|it| it.summary.clone()));
+        reasons.extend(self.describe_unreadable_files());
         if let Some(reason) = &self.premises.unsafe_because {
             reasons.push(format!("repair this cluster first. {reason}"));
         }
         reasons
+    }
+
+    /// `None` if a caveat names such a file.
+    fn describe_unreadable_files(self) -> Option<String> {
+        let is_needed = self.file_doubt.is_none() && self.assessment.cluster.has_unreadable_input;
+        is_needed.then(|| format!("to list the unreadable files, run `{}`", self.audit_command))
     }
 }

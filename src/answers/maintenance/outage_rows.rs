@@ -1,6 +1,5 @@
 //! The details of an outage: which partitions it harms, and what is left of the quorum.
 
-use super::UNREADABLE_INPUT;
 use super::outage_wording::{
     describe_further_assumptions, describe_impact, describe_stoppable_voters, part_name,
 };
@@ -24,7 +23,6 @@ const BROKER: &str = "Broker";
 #[derive(Debug)]
 pub(crate) struct StopDoubts {
     has_unread_file: bool,
-    has_unreadable_input: bool,
     /// A clause and a sentence.
     dead_node: Option<String>,
 }
@@ -39,8 +37,7 @@ impl StopDoubts {
     ) -> Self {
         let dead_node = if is_past { None } else { dead_node::find_doubt(cluster, given) };
         Self {
-            has_unread_file,
-            has_unreadable_input: cluster.has_unreadable_input,
+            has_unread_file: has_unread_file || cluster.has_unreadable_input,
             dead_node: dead_node.map(|caveat| caveat.summary),
         }
     }
@@ -99,9 +96,6 @@ impl StopSummary {
         if is_incomplete {
             let text = "some records, which are missing or cannot be read";
             details.push(StepRow::new("Not checked", text).with_emphasis(Emphasis::Warning));
-        }
-        if doubts.has_unreadable_input && !doubts.has_unread_file {
-            details.push(StepRow::note(UNREADABLE_INPUT));
         }
         details.extend(doubts.dead_node.as_deref().map(StepRow::note));
         Self::Predicted { effect: doubts.describe_effect(outage), details }

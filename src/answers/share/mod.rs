@@ -3,7 +3,7 @@
 
 mod recovery;
 
-pub(crate) use recovery::{Application, RecoveryFindings};
+pub(crate) use recovery::{Application, RecoveryFindings, summarize_note};
 
 use super::input::AssessedClusters;
 use crate::base::answer::{Answer, Doubt};

@@ -1,8 +1,10 @@
 //! The answers of `recover` and `apply`: what a plan restores, what is lost, and when to start.
 
 use crate::base::answer::{Answer, Doubt, Emphasis, Headline};
-use crate::base::text::{ByteSize, Thousands, counted, join_and};
-use crate::plan::repair::{Certainty, Note, NoteCode, SimplerRepair};
+use crate::base::ids::Offset;
+use crate::base::text::{ByteSize, Detail, ShortForm, Thousands, counted, join_and};
+use crate::model::Kind;
+use crate::plan::repair::{Certainty, Note, NoteCode, NoteItem, SimplerRepair};
 
 /// What planning a recovery has found.
 pub(crate) struct RecoveryFindings<'a> {
@@ -52,6 +54,49 @@ impl RecoveryFindings<'_> {
         };
         let unread = self.not_checked.join(", ");
         Some(format!("Not checked: {unread}. If a disk may be damaged, {help}."))
+    }
+}
+
+/// The headline and the text of a common note, if they can take the place of its list. `end` is the
+/// last offset of the copy that the plan is made from.
+pub(crate) fn summarize_note(note: &Note, end: Option<Offset>) -> Option<(String, String)> {
+    match (note.code, note.items.as_slice()) {
+        (NoteCode::MissingRecords, [NoteItem { damaged_batch: Some(offset), .. }]) => {
+            let end = end?;
+            Some((
+                format!("the plan skips the damaged batch at offset {offset}"),
+                format!(
+                    "Any config, ACL, user or quota change in it, or after offset {end}, is lost."
+                ),
+            ))
+        }
+        (NoteCode::RevokedAccess, items) => {
+            let mut counts = Vec::new();
+            for (kind, one, many) in [
+                (Kind::Acl, "ACL", "ACLs"),
+                (Kind::Scram, "SCRAM credential", "SCRAM credentials"),
+                (Kind::Token, "delegation token", "delegation tokens"),
+            ] {
+                let count = items.iter().filter(|item| item.access_kind == Some(kind)).count();
+                if count > 0 {
+                    counts.push(counted(Thousands(count as u64), one, many));
+                }
+            }
+            let them = if items.len() == 1 { "it" } else { "them" };
+            Some((
+                format!("the plan keeps {} that may be outdated", join_and(counts)),
+                format!(
+                    "The lost records may have revoked {them}. Review {them} (-v) before clients \
+                     connect."
+                ),
+            ))
+        }
+        (NoteCode::RetentionOff, items) => {
+            let names = Vec::from_iter(items.iter().filter_map(|it| it.topic_name.as_deref()));
+            let topics = ShortForm::of_names(&names).text(Detail::Brief);
+            Some((format!("the plan disables retention for {topics}"), note.detail.to_owned()))
+        }
+        _ => None,
     }
 }
 

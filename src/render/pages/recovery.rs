@@ -1,14 +1,12 @@
 //! The pages of `recover` and `apply`.
 
-use crate::answers::share::Application;
+use crate::answers::share::{Application, summarize_note};
 use crate::base::answer::Answer;
 use crate::base::text::{
-    Detail, HumanTime, ShortForm, Thousands, counted, join_and, sentence_to_clause,
-    shell_quote_path,
+    Detail, HumanTime, Thousands, counted, join_and, sentence_to_clause, shell_quote_path,
 };
-use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
-use crate::recover::{DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan};
+use crate::recover::{DiskPlan, Note, NoteCode, NoteSection, Recovery, RecoveryPlan};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -24,7 +22,8 @@ impl Page {
         let label = if is_warning { "warning" } else { "note" };
         let tone = is_warning.then_some(Tone::Warning);
 
-        if !verbose && let Some((headline, detail)) = summarize_note(note, recovery) {
+        let end = recovery.source.as_ref().map(|source| source.offset);
+        if !verbose && let Some((headline, detail)) = summarize_note(note, end) {
             self.problem_heading(label, headline, tone);
             self.rows(vec![Row::prose("", detail)]);
             return;
@@ -35,48 +34,6 @@ impl Page {
             self.rows(vec![Row::prose("", note.detail)]);
         }
         self.rows(item_rows(note, verbose));
-    }
-}
-
-/// The headline and the text of a common note, if they can take the place of its list.
-fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> {
-    match (note.code, note.items.as_slice()) {
-        (NoteCode::MissingRecords, [NoteItem { damaged_batch: Some(offset), .. }]) => {
-            let end = recovery.source.as_ref()?.offset;
-            Some((
-                format!("the plan skips the damaged batch at offset {offset}"),
-                format!(
-                    "Any config, ACL, user or quota change in it, or after offset {end}, is lost."
-                ),
-            ))
-        }
-        (NoteCode::RevokedAccess, items) => {
-            let mut counts = Vec::new();
-            for (kind, one, many) in [
-                (Kind::Acl, "ACL", "ACLs"),
-                (Kind::Scram, "SCRAM credential", "SCRAM credentials"),
-                (Kind::Token, "delegation token", "delegation tokens"),
-            ] {
-                let count = items.iter().filter(|item| item.access_kind == Some(kind)).count();
-                if count > 0 {
-                    counts.push(counted(Thousands(count as u64), one, many));
-                }
-            }
-            let them = if items.len() == 1 { "it" } else { "them" };
-            Some((
-                format!("the plan keeps {} that may be outdated", join_and(counts)),
-                format!(
-                    "The lost records may have revoked {them}. Review {them} (-v) before clients \
-                     connect."
-                ),
-            ))
-        }
-        (NoteCode::RetentionOff, items) => {
-            let names = Vec::from_iter(items.iter().filter_map(|it| it.topic_name.as_deref()));
-            let topics = ShortForm::of_names(&names).text(Detail::Brief);
-            Some((format!("the plan disables retention for {topics}"), note.detail.to_owned()))
-        }
-        _ => None,
     }
 }
 

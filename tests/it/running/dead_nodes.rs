@@ -124,15 +124,14 @@ fn page_of_a_broker_does_not_clear_a_stop_beside_an_unread_file() {
 }
 
 #[test]
-fn answer_about_a_stop_mentions_an_archive_that_cannot_be_opened() {
+fn no_stop_passes_beside_an_archive_that_cannot_be_opened() {
     let (_temp, node) = copy_of("controller-1");
-    let doubt = "leaves out files that could not be read";
-    assert!(!ask(&node, "whatif 4").out.contains(doubt));
+    assert_status(&node, "whatif 4", 0);
 
     fs::write(node.join("newer.tar.gz"), b"\x1f\x8b\x08\0").unwrap();
-    let page = ask(&node, "whatif 4").out;
-    assert!(page.split("\n\n").next().unwrap().contains(doubt), "{page}");
-    assert!(ask(&node, "cat broker:4").out.contains(doubt));
+    let text = assert_status(&node, "whatif 4", 2);
+    assert!(text.contains("Unknown, because a file was not read."), "{text}");
+    assert!(ask(&node, "cat broker:4").out.contains("unknown, because a file was not read"));
 }
 
 #[test]

@@ -51,7 +51,9 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
     for (assessment, answer) in report.answers_by_cluster() {
         if report.clusters.len() == 1 {
             add_check_page(report, assessment, answer, ctx, &mut page);
-            continue;
+            add_receipts(report, &mut page);
+            add_footer(report, assessment, answer, &mut page);
+            return page;
         }
 
         page.blank_line();
@@ -59,12 +61,17 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
         // A page prints a backup only once, and two clusters can have the same names.
         let mut of_cluster = Page::default();
         add_check_page(report, assessment, answer, ctx, &mut of_cluster);
+        add_footer(report, assessment, answer, &mut of_cluster);
         page.append(of_cluster);
     }
-    for receipt in &report.receipts {
-        super::receipt::add_receipt(receipt, report.request.check_args.verbose, &mut page);
-    }
+    add_receipts(report, &mut page);
     page
+}
+
+fn add_receipts(report: &CheckReport<'_>, page: &mut Page) {
+    for receipt in &report.receipts {
+        super::receipt::add_receipt(receipt, report.request.check_args.verbose, page);
+    }
 }
 
 /// Puts the warnings about the input on a page that has to fit, unless a headline has them.
@@ -199,7 +206,6 @@ fn add_check_page(
         page.add_node_blocks(assessment, verbose);
     }
     page.paragraph(unreadable_rows(report));
-    add_footer(report, assessment, answer, page);
 }
 
 /// Says what the page leaves out, and where to read on.
