@@ -110,6 +110,11 @@ impl Reading {
         lock(&self.0.slots).clear();
     }
 
+    /// Like [`Self::discard`], but it keeps the parts of one type.
+    pub(crate) fn discard_all_but<P: Part>(&self) {
+        lock(&self.0.slots).retain(|slot| slot.is::<Slot<P>>());
+    }
+
     pub(super) fn scans(&self) -> &ScanCache {
         &self.0.scans
     }

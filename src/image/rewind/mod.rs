@@ -283,7 +283,7 @@ pub fn longest_log(log: &Arc<Log>, until: Option<Offset>) -> Arc<Log> {
 }
 
 /// The result of an undo, which may be that there is nothing to undo.
-struct UndoneRecords(Option<Arc<Rewind>>);
+pub(crate) struct UndoneRecords(Option<Arc<Rewind>>);
 
 impl Part for UndoneRecords {
     type Key = RewindKey;

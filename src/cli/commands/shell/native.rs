@@ -16,7 +16,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::json_escapes::JsonEscaper;
 use crate::cli::{self, Cli};
 use crate::evidence::combine_configs;
-use crate::image::rewind::require_known;
+use crate::image::rewind::{UndoneRecords, require_known};
 use crate::image::{Needs, State};
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
@@ -255,6 +255,10 @@ impl NativeShell {
         }
         if changes.is_some() || has_own_assumptions {
             ctx.forget_found_inputs();
+        }
+        // A history also depends on the partition directories, which its key does not cover.
+        if changes.is_some() {
+            ctx.reading.discard_all_but::<UndoneRecords>();
         }
         let when = line.command.as_ref().and_then(Command::at);
         let mut at = when.map(|when| resolve_at(when, &self.path, &ctx)).transpose()?;

@@ -2,7 +2,7 @@
 
 use crate::cli::{arg, command, kraftlens};
 use crate::support::random_history::History;
-use crate::support::{copy_dir, samples, sweep};
+use crate::support::{case, copy_dir, samples, sweep};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -177,6 +177,24 @@ fn the_first_diagnosis_is_not_mixed_with_an_older_state() {
     let (out, notes) = prompt.run("ls /static-configs/3001");
     assert!(out.contains("num.io.threads"), "{out}");
     assert!(!notes.contains("changed"), "{notes}");
+}
+
+/// The metadata stays the same, but the messages now show that the replica was copied.
+#[test]
+fn a_history_sees_a_partition_directory_that_was_restored() {
+    let moments = case("disks/only-replica-comes-back-empty");
+    let dir = tempfile::tempdir().unwrap();
+    let node = dir.path().join("node");
+    copy_dir(&moments.join("offline-4.3"), &node);
+    let mut prompt = Prompt::open(&node);
+
+    let partition = node.join("data/events-1");
+    for (source, is_lost) in [("offline-4.3", true), ("near-miss", false)] {
+        fs::remove_dir_all(&partition).unwrap();
+        copy_dir(&moments.join(source).join("data/events-1"), &partition);
+        let (out, _) = prompt.run("history events-1 -o jsonl");
+        assert_eq!(out.contains("lost"), is_lost, "{source}: {out}");
+    }
 }
 
 #[test]
