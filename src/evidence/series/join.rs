@@ -113,7 +113,7 @@ impl Series {
     }
 
     /// Joins all copies, and shows each that can be read to `inspect`.
-    pub(super) fn join_and(
+    pub(super) fn join_all(
         &self,
         inspect: &mut dyn FnMut(&LogCopy, &Arc<Log>),
     ) -> Result<Arc<JoinedHistory>> {

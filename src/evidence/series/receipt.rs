@@ -127,7 +127,7 @@ impl Series {
     fn receipt(&self, reveals_secrets: bool) -> Receipt {
         let mut inspected = HashMap::new();
         let mut hashes = HashMap::new();
-        let history = self.join_and(&mut |copy, log| {
+        let history = self.join_all(&mut |copy, log| {
             let receipt = self.inspect(copy, log, reveals_secrets, &mut hashes);
             inspected.insert(copy.path.clone(), receipt);
         });
