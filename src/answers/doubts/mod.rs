@@ -7,10 +7,13 @@ pub(crate) mod dead_node;
 
 use crate::base::answer::Headline;
 use crate::base::caveat::Caveat;
-use crate::base::text::{Detail, says, to_sentence};
+use crate::base::text::{Detail, Thousands, says, to_sentence};
 use crate::diagnosis::NotChecked;
 use crate::log::Log;
 use itertools::Itertools as _;
+
+/// The most files that a page names one by one, if they were ignored for the same reason.
+const MAX_IGNORED_FILES: usize = 3;
 
 /// The doubts of one answer. The texts are clauses or sentences, and are not escaped.
 #[derive(Clone, Debug, Default)]
@@ -87,7 +90,23 @@ impl Doubts {
 }
 
 fn to_sentences<'a>(texts: impl IntoIterator<Item = &'a String>) -> Vec<String> {
-    texts.into_iter().map(|text| to_sentence(text)).unique().collect()
+    let texts = Vec::from_iter(texts.into_iter().map(String::as_str).unique());
+    let counts = texts.iter().copied().filter_map(reason_for_ignoring).counts();
+    let sentences = texts.into_iter().map(|text| match reason_for_ignoring(text) {
+        // A line for each file would push the steps off the screen. The notes still name them.
+        Some(reason) if counts[reason] > MAX_IGNORED_FILES => {
+            let files = Thousands(counts[reason] as u64);
+            format!("Ignored {files} files for the same reason ({reason}).")
+        }
+        _ => to_sentence(text),
+    });
+    sentences.unique().collect()
+}
+
+/// The end of `ignored PATH: REASON`.
+fn reason_for_ignoring(text: &str) -> Option<&str> {
+    let (_, reason) = text.strip_prefix("ignored ")?.rsplit_once(": ")?;
+    Some(reason)
 }
 
 /// The values of `--assume` that have been needed so far, as a clause.

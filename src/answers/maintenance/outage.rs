@@ -53,16 +53,16 @@ impl<'a> OutageReview<'a> {
     }
 
     pub(crate) fn answer(&self) -> StepAnswer {
-        let mut assumption = None;
-        let headline = match self.brokers_and_racks() {
-            Some((brokers, racks)) => headline_of_each(brokers, racks),
+        let (headline, assumed) = match self.brokers_and_racks() {
+            Some((brokers, racks)) => {
+                (headline_of_each(brokers, racks), self.quorum_assumptions.clone())
+            }
             None => {
                 let outage = &self.outages[0];
-                let assumed = describe_further_assumptions(outage);
-                assumption = assumed.map(|clause| format!("This assumes that {clause}."));
-                headline_of_one(outage)
+                (headline_of_one(outage), describe_further_assumptions(outage))
             }
         };
+        let assumption = assumed.map(|clause| format!("This assumes that {clause}."));
         let doubts = PossibleHarm::of_all(self.judged_outages()).to_doubts();
         let open_questions = Vec::from_iter(doubts.into_iter().map(|it| it.summary));
         let wording = StepWording { headline, assumption, open_questions };

@@ -240,9 +240,6 @@ fn controller_rows(any: &Outage<'_>) -> Vec<StepRow> {
     if rows.is_empty() {
         rows.push(StepRow::new("Controllers", describe_stoppable_voters(&any.quorum)));
     }
-    if let Some(assumed) = Outage::describe_quorum_assumptions(outages.values()) {
-        rows.push(StepRow::new("Assumed", assumed));
-    }
     rows
 }
 

@@ -4,7 +4,7 @@
 use super::{arg, items, kraftlens, only_cluster, problems, run_json};
 use crate::recover::Drill;
 use crate::support::builder::{self, T, feature, partition, topic};
-use crate::support::{case, member_paths, project, samples, subdirs, sweep, unpack};
+use crate::support::{case, copy_dir, member_paths, project, samples, subdirs, sweep, unpack};
 use itertools::Itertools as _;
 use kraftlens::Uuid;
 use kraftlens::internal::cli::run_in_process;
@@ -386,4 +386,37 @@ fn an_acl_on_every_topic_is_a_note_that_changes_no_status() {
     assert!(ran.status == 0 && !ran.out.contains("User:mirror"), "{}", ran.out);
     let page = kraftlens(["audit", arg(temp.path()), "-v"]).out;
     assert!(page.contains("note[wildcard-topic-acl]") && page.contains("User:mirror"), "{page}");
+}
+
+#[test]
+fn many_files_that_are_ignored_for_one_reason_take_one_line() {
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), temp.path());
+    let audit_with_dump = |number: u32| {
+        let name = format!("__cluster_metadata-0/00000000000000000000.log.{number}.txt");
+        std::fs::write(temp.path().join(name), "a dump").unwrap();
+        kraftlens(["audit", arg(temp.path())])
+    };
+
+    for count in 1..=3 {
+        let page = audit_with_dump(count).out;
+        assert_eq!(page.matches("\nIgnored ").count(), count as usize, "{page}");
+    }
+    let ran = audit_with_dump(4);
+    let line = "Ignored 4 files for the same reason (Kafka does not read a file of this name).";
+    assert_eq!(ran.out.lines().nth(1), Some(line), "{}", ran.out);
+    assert!(!ran.out.contains(".txt"), "{}", ran.out);
+    assert_eq!(ran.err.matches(".txt").count(), 4, "{}", ran.err);
+}
+
+#[test]
+fn pass_for_all_brokers_has_its_assumptions_in_the_first_lines() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let ran = kraftlens(["whatif", arg(&unpack(&archive, "five/four", temp.path()))]);
+    assert_eq!(ran.status, 0, "{}", ran.out);
+
+    let assumption = "the other voters are healthy";
+    assert!(ran.out.lines().nth(1).unwrap().contains(assumption), "{}", ran.out);
+    assert_eq!(ran.out.matches(assumption).count(), 1, "{}", ran.out);
 }
