@@ -95,7 +95,7 @@ impl RequestReview {
             StepRow::new("Controller", describe_active_controller(preflight)),
             StepRow::new("Voters", describe_required_voters(preflight)),
         ];
-        rows.extend(first_rows(blocker_rows(preflight)));
+        rows.extend(blocker_rows(preflight));
         if !preflight.configs.files.is_empty() {
             rows.push(StepRow::new("Checked", join_and(&preflight.configs.files)));
         }

@@ -312,10 +312,6 @@ impl Run<'_> {
         if !answer.has_rows() && !console.is_terminal && self.inputs.preview.is_none() {
             return Ok((answer, Shown::Rows));
         }
-        // Nobody reads on after a pass, so the notes on what was not read cannot wait.
-        if answer.is_pass() {
-            self.ctx.print_queued_messages(console);
-        }
         text::print(self, &answer, summary.as_deref(), console)?;
         Ok((answer, Shown::Page))
     }

@@ -33,6 +33,11 @@ pub(super) fn print(
         head.line(format!("+++ {}", run.inputs.after), Tone::Heading);
     }
     console.show(&head)?;
+    // Nobody reads on after a pass, so the notes on what was not read cannot wait.
+    if answer.is_pass() {
+        console.out.flush()?;
+        run.ctx.print_queued_messages(console);
+    }
 
     // A single row needs no space to stand out.
     let is_spaced = summary.map_or(answer.has_rows(), |rows| rows.len() > 1);

@@ -196,8 +196,8 @@ fn renamed_server_properties_is_named_with_its_option() {
     let temp = tempfile::tempdir().unwrap();
     write_log_dir(&temp.path().join("data"));
     write_file(&temp.path().join("server.properties.txt"), "node.id=1\nprocess.roles=broker\n");
-    let notes = kraftlens(["audit", arg(temp.path())]).err;
-    assert!(notes.contains("server.properties.txt") && notes.contains("--server-properties"));
+    let page = kraftlens(["audit", arg(temp.path())]).out;
+    assert!(page.contains("server.properties.txt") && page.contains("--server-properties"));
 }
 
 #[test]

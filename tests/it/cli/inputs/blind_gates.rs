@@ -90,11 +90,12 @@ fn no_option_hides_a_deleted_authorizer() {
 fn server_properties_that_no_node_uses_is_named() {
     let temp = tempfile::tempdir().unwrap();
     write_node(&temp.path().join("node"), "");
-    assert_eq!(kraftlens(["audit", arg(temp.path())]).err, "");
+    let output = kraftlens(["audit", arg(temp.path())]);
+    assert!(output.err.is_empty() && !output.out.contains("Ignored"), "{}", output.out);
 
     fs::write(temp.path().join("broker-7.properties"), "node.id=7\nprocess.roles=broker\n")
         .unwrap();
-    assert!(kraftlens(["audit", arg(temp.path())]).err.contains("broker-7.properties"));
+    assert!(kraftlens(["audit", arg(temp.path())]).out.contains("broker-7.properties"));
 }
 
 #[test]

@@ -308,9 +308,11 @@ fn configs_that_are_passed_over_are_named() {
     for path in [&node, &hosts] {
         let output = kraftlens(["audit", arg(path), "--fail-on=error"]);
         assert_eq!(output.status, 0, "{}", output.err);
+        let on_page = output.out.lines().filter(|line| line.starts_with("Ignored "));
+        let ignored = String::from_iter(on_page.chain(output.err.lines()));
         for (name, count) in [("controller", 1), ("s3", 1), ("consumer", 0), ("server", 0)] {
-            let found = output.err.matches(&format!("{name}.properties")).count();
-            assert_eq!(found, count, "{}", output.err);
+            let found = ignored.matches(&format!("{name}.properties")).count();
+            assert_eq!(found, count, "{ignored}");
         }
     }
     let [file, certs] = ["server.properties", "certs.tgz"].map(|name| host.join(name));
