@@ -187,7 +187,7 @@ def passes(bench: Bench) -> Iterator[Result]:
         values = {"K": median(cost.cpu for cost in steps) / floor}
         yield Result("a step in time in the browser, with its verdict", unit, 7, values)
 
-        lines = ["history", *(f"history {query}" for query in HISTORY_QUERIES)]
+        lines = ["history --intervals", *(f"history {query}" for query in HISTORY_QUERIES)]
         costs = measure_prompt(bench.words("shell KEPT", directory), directory, lines)
         values = {line: cost.cpu / floor for line, cost in list(zip(lines, costs))[1:]}
         yield Result("a further query at the prompt", unit, 2, values)
