@@ -28,7 +28,11 @@ def draw_test(rng, table, row):
         return column if value else f"not {column}"
     if type(value) is str:
         return f"{column} {rng.choice(['=', '=', '!='])} '{value}'"
-    return f"{column} {rng.choice(['=', '<=', '>=', '!='])} {value}"
+    operators = ["=", "<=", ">=", "!="]
+    if (column, value) == ("retention.ms", -1):
+        # It means no limit, so a comparison by size is refused.
+        operators = ["=", "=", "!=", "!="]
+    return f"{column} {rng.choice(operators)} {value}"
 
 
 def listed_rows(twins, rng):
