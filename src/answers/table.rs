@@ -7,7 +7,7 @@ use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rule_runner::{AuditOptions, audit, skipped_rules};
 use crate::history::Gap;
-use crate::image::State;
+use crate::image::{FieldSet, State};
 use crate::kafka::configs::SUPER_USERS_KEY;
 use crate::log::{Log, ServerProperties};
 use crate::model::access::{Deciders, Principal};
@@ -178,7 +178,8 @@ fn doubts_about_problems(table: &Table<'_>, question: &TableQuestion<'_>) -> Vec
 
 /// The unseen values on which it depends whether some partition refuses writes.
 fn find_possible_refusals(derived: &DerivedState<'_>) -> UnseenConfigs {
-    let topics = derived.state().image().topics();
+    let image = derived.state().image();
+    let topics = image.topics();
     let min_isr = derived.min_isr();
     let mut unseen = UnseenConfigs::default();
     if topics.partition_counts().under_replicated == 0 {
@@ -187,7 +188,11 @@ fn find_possible_refusals(derived: &DerivedState<'_>) -> UnseenConfigs {
     for topic in topics.iter() {
         let topic_override = min_isr.topic_override(topic);
         for partition in topic.partitions().iter().filter(|it| it.is_under_replicated()) {
-            min_isr.refuses_writes(topic_override, partition).open(&mut unseen);
+            // Before the oldest snapshot, an unknown field holds a later value.
+            let partition = image.known_of_partition(topic.id(), partition);
+            if let Some(known) = partition.get(FieldSet::LEADER | FieldSet::REPLICATION) {
+                min_isr.refuses_writes(topic_override, known).open(&mut unseen);
+            }
         }
     }
     unseen

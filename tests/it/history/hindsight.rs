@@ -144,6 +144,17 @@ fn an_unrated_change_keeps_the_risks_that_are_known() {
     assert_eq!(status("kept", "isr-shrunk"), 1);
 }
 
+/// At offset 1035, the leaders of t are unknown, so no broker's config could fill in its row.
+#[test]
+fn a_later_leader_is_not_asked_for_its_config() {
+    let files = unpack("later-leader");
+    let notes = |args: &[&str]| {
+        kraftlens([&["list", &files.path("kept"), "topics"][..], args].concat()).err
+    };
+    assert!(!notes(&["--at=1035"]).contains("min.insync.replicas"));
+    assert!(notes(&[]).contains("min.insync.replicas is unknown for nodes 2 and 4"));
+}
+
 #[test]
 fn a_later_crash_or_cordon_is_not_mentioned() {
     for (name, command, args) in
