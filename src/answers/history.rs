@@ -1,5 +1,6 @@
 //! The answer to a question about a history: its rows, and the unknowns that could change them.
 
+use super::doubts::notes;
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, shell_quote};
@@ -7,12 +8,14 @@ use crate::diff::{Selection, SelectionTerm};
 use crate::history::rows::{BlindSpots, EventRow, IntervalRow, event_rows};
 use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Elapsed, EventRanking, HistoryBounds, ObjectEvent,
-    ObjectHistory, ObjectName, total_duration,
+    ObjectHistory, ObjectName, events_named, total_duration,
 };
 use crate::image::{State, TransactionEnd};
 use crate::log::Log;
 use crate::model::{Kind, Selector};
 use crate::query::table::{MatchCounts, Query, Row};
+
+const OFFLINE_TIME_NOTE: &str = "time spent offline is not included, so add --only offline";
 
 /// What is asked of a history.
 pub(crate) struct HistoryQuestion<'a> {
@@ -35,6 +38,35 @@ pub(crate) struct HistoryListing<'a> {
     pub is_document: bool,
     /// Whether it includes the events or intervals of this name.
     pub includes_kind: &'a dyn Fn(&str) -> bool,
+    /// Whether that leaves out any.
+    pub selects_kinds: bool,
+    /// Whether it has the refused writes, but not the time spent offline.
+    pub leaves_out_offline_time: bool,
+}
+
+impl HistoryListing<'_> {
+    /// `None` if it has rows.
+    fn explain_emptiness(&self, history: &ClusterHistory, bounds: HistoryBounds) -> Option<String> {
+        let note = if self.is_of_intervals {
+            if history.intervals.iter().any(|it| (self.includes_kind)(it.kind_name())) {
+                return None;
+            }
+            if self.leaves_out_offline_time {
+                return Some(format!("no outages match; {OFFLINE_TIME_NOTE}"));
+            }
+            "no outages match; without --intervals, events are listed"
+        } else if self.selects_kinds {
+            let named = events_named(&history.events, self.includes_kind);
+            return named.is_empty().then(|| notes::no_match("events"));
+        } else if !history.events.is_empty() {
+            return None;
+        } else if history.problems_at_start(bounds).is_empty() {
+            "no events; `kraftlens records` lists every record"
+        } else {
+            "the problems of this period began before it; --intervals lists them with their causes"
+        };
+        Some(note.to_owned())
+    }
 }
 
 /// What a query has found.
@@ -90,10 +122,31 @@ impl<'a> HistoryQuestion<'a> {
             caveats.extend(self.find_possible_refusals());
         } else if listing.adds_intervals {
             let refusals = &history.coverage.possible_refusals;
-            let summary = refusals.describe(&refusals.periods);
-            caveats.extend(summary.map(|it| Caveat::doubt(CaveatCode::UnknownConfigs, it)));
+            caveats.extend(refusals.to_doubt(&refusals.periods));
         }
         caveats
+    }
+
+    /// The note on rows that are absent. `matches` are those of a query, and `is_complete` says
+    /// that the files have records of the period, and no damage.
+    pub(crate) fn explain_rows(
+        &self,
+        history: &ClusterHistory,
+        listing: &HistoryListing<'_>,
+        matches: Option<MatchCounts>,
+        caveats: &[Caveat],
+        is_complete: bool,
+    ) -> Option<String> {
+        let may_lack_refusals = caveats.iter().any(|it| it.code == CaveatCode::UnknownConfigs);
+        if listing.is_of_intervals && may_lack_refusals {
+            return listing.leaves_out_offline_time.then(|| OFFLINE_TIME_NOTE.to_owned());
+        }
+        if !is_complete {
+            return None;
+        }
+
+        let Some(matches) = matches else { return listing.explain_emptiness(history, self.bounds) };
+        (matches == MatchCounts::default()).then(|| notes::no_match(self.query.schema.plural()))
     }
 
     /// The caveat of a period with records that no snapshot precedes. Nearly every log has some, so
@@ -114,7 +167,7 @@ impl<'a> HistoryQuestion<'a> {
             self.bounds != HistoryBounds::default() || selection.wanted_terms().any(is_partitions)
         };
         let summary = Coverage::MAY_MISS_OUTAGES.to_owned();
-        let caveat = Caveat { code: CaveatCode::UnknownPast, summary, is_doubt };
+        let caveat = Caveat::new(CaveatCode::UnknownPast, summary, is_doubt);
         (listing.is_document || (is_doubt && asks_for_outages)).then_some(caveat)
     }
 

@@ -1,18 +1,20 @@
 //! The doubts that the input gives any answer: files that contradict it, or that were not read.
 
+use super::doubts::notes;
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::Error;
 use crate::base::ids::Offset;
-use crate::base::text::{counted, join_and};
+use crate::base::text::{ShortForm, counted};
 use crate::diagnosis::{NotChecked, Unchecked};
 use crate::evidence::series::Catalog;
-use crate::evidence::{IdCollision, IncompleteState, describe_lost_records};
+use crate::evidence::{Evidence, IdCollision, IncompleteState, describe_lost_records};
 use crate::history::{Contradiction, HistoryBounds};
 use crate::image::State;
-use crate::log::{Log, Moment};
+use crate::log::{Log, Moment, file_name, may_be_config};
 use crate::model::Kind;
 use crate::plan::Assessment;
+use crate::record::schema::SuppliedSchemas;
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
@@ -65,7 +67,7 @@ pub(crate) fn of_unread_files(catalog: &Catalog, is_verdict: bool) -> Vec<Caveat
     let mut caveats = Vec::new();
     for archive in catalog.describe_unread_files() {
         let summary = format!("not read: {archive}");
-        caveats.push(Caveat { code: CaveatCode::NotRead, summary, is_doubt: is_verdict });
+        caveats.push(Caveat::new(CaveatCode::NotRead, summary, is_verdict));
     }
     caveats
 }
@@ -96,8 +98,10 @@ pub(crate) enum InputRemark<'a> {
     ConfigOfNoNode(&'a Path),
     DirWithoutConfig(&'a Path),
     UnreadableConfig(&'a Error),
-    /// Why the evidence does not use some static configs.
-    RejectedConfigs(&'a str),
+    /// Why the evidence does not use some static configs, and the list of files in that text.
+    RejectedConfigs(&'a str, Option<&'a ShortForm>),
+    /// The files of `--schema` that could not be used.
+    SkippedSchemas(&'a SuppliedSchemas),
     /// A file among the inputs, in place of which another was given.
     ReplacedConfig(&'a Path),
     /// What only some copies have of the configs of deleted topics.
@@ -109,9 +113,11 @@ pub(crate) enum InputRemark<'a> {
 impl From<InputRemark<'_>> for Caveat {
     fn from(remark: InputRemark<'_>) -> Self {
         use CaveatCode::{MissingRecords, NotCompared, NotRead};
+        let mut list = None;
         let (code, summary) = match remark {
             InputRemark::UnusedConfigs(paths) => {
-                let names = join_and(paths.iter().map(|path| path.display()));
+                let paths = Vec::from_iter(paths.iter().map(|path| path.display()));
+                let names = list.insert(ShortForm::of_names(&paths)).full();
                 (NotRead, format!("ignored {names}; if a node uses such a file, pass it by name"))
             }
             InputRemark::ConfigOfNoNode(path) => {
@@ -121,7 +127,16 @@ impl From<InputRemark<'_>> for Caveat {
                 (NotRead, format!("there is no server.properties in {}", dir.display()))
             }
             InputRemark::UnreadableConfig(error) => (NotRead, format!("not read: {error}")),
-            InputRemark::RejectedConfigs(reason) => (NotRead, reason.to_owned()),
+            InputRemark::RejectedConfigs(reason, files) => {
+                list = files.cloned();
+                (NotRead, reason.to_owned())
+            }
+            InputRemark::SkippedSchemas(supplied) => {
+                let files = supplied.skipped.iter();
+                let files = files.map(|it| format!("{} ({})", file_name(&it.path), it.reason));
+                let names = list.insert(ShortForm::of_names(&Vec::from_iter(files))).full();
+                (NotRead, format!("--schema: skipped {names}"))
+            }
             InputRemark::ReplacedConfig(path) => {
                 let path = path.display();
                 (NotCompared, format!("not compared: {path}, which --server-properties replaces"))
@@ -134,8 +149,25 @@ impl From<InputRemark<'_>> for Caveat {
                 ),
             ),
         };
-        Self::remark(code, summary)
+        Self::remark(code, summary).with_short_forms(list)
     }
+}
+
+/// The remarks on the static configs that `evidence` does not use. Only a check of the files
+/// `names_examples`, which every installation of Kafka has.
+pub(crate) fn of_unused_configs(evidence: &Evidence, names_examples: bool) -> Vec<Caveat> {
+    let mut reasons = evidence.config_notes.clone();
+    if names_examples {
+        let errors = evidence.non_kafka_path_errors.iter();
+        reasons.extend(errors.filter(|error| is_about_config(error)).map(notes::ignored));
+    }
+
+    let list = evidence.unused_config_list.as_ref();
+    reasons.iter().map(|reason| InputRemark::RejectedConfigs(reason, list).into()).collect()
+}
+
+pub(crate) fn is_about_config(error: &Error) -> bool {
+    error.location().file.as_deref().is_some_and(may_be_config)
 }
 
 /// The entry under "Not checked" for the server logs that were `found` among the files, but are

@@ -1,5 +1,6 @@
 //! The limits of an answer, as values that a saved answer carries with it.
 
+use super::text::{Detail, ShortForm};
 use serde::Serialize;
 
 /// What an answer assumes if it takes a value from a file. Kafka reads that only on startup.
@@ -18,6 +19,9 @@ pub(crate) struct Caveat {
     pub summary: String,
     /// Whether it is an unknown that could change the rows or the verdict of this answer.
     pub is_doubt: bool,
+    /// How a page or a note shortens the summary.
+    #[serde(skip)]
+    pub short_forms: Vec<ShortForm>,
 }
 
 /// What a caveat is about.
@@ -61,14 +65,28 @@ pub(crate) enum CaveatCode {
 }
 
 impl Caveat {
+    /// `summary` is unescaped, and has its lists in full.
+    pub(crate) fn new(code: CaveatCode, summary: impl Into<String>, is_doubt: bool) -> Self {
+        Self { code, summary: summary.into(), is_doubt, short_forms: Vec::new() }
+    }
+
     /// An unknown that could change the rows or the verdict. `summary` is unescaped.
     pub(crate) fn doubt(code: CaveatCode, summary: impl Into<String>) -> Self {
-        Self { code, summary: summary.into(), is_doubt: true }
+        Self::new(code, summary, true)
     }
 
     /// A limit or an assumption that never changes the exit status. `summary` is unescaped.
     pub(crate) fn remark(code: CaveatCode, summary: impl Into<String>) -> Self {
-        Self { code, summary: summary.into(), is_doubt: false }
+        Self::new(code, summary, false)
+    }
+
+    pub(crate) fn with_short_forms(mut self, parts: impl IntoIterator<Item = ShortForm>) -> Self {
+        self.short_forms.extend(parts);
+        self
+    }
+
+    pub(crate) fn text(&self, detail: Detail) -> String {
+        detail.shorten(self.summary.clone(), &self.short_forms)
     }
 
     /// For an answer in which a file takes the place of a dynamic config.

@@ -1,7 +1,7 @@
 //! Notes that wait until the caller shows them.
 
 use super::caveat::Caveat;
-use super::text::says;
+use super::text::{Detail, ShortForm, says};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// Messages without duplicates. Clones share them.
@@ -13,7 +13,10 @@ struct Messages {
     texts: Vec<String>,
     taken_count: usize,
     caveats: Vec<Caveat>,
-    /// The text of the last page that was shown.
+    short_forms: Vec<ShortForm>,
+    /// `None` leaves the messages whole.
+    detail: Option<Detail>,
+    /// The text of the page that is being shown.
     page: String,
 }
 
@@ -25,9 +28,20 @@ impl MessageQueue {
         }
     }
 
+    /// Adds only the message of a caveat, which an answer has already.
+    pub(crate) fn push_summary(&self, caveat: &Caveat) {
+        self.push_unique(caveat.summary.clone());
+        let known = &mut self.lock().short_forms;
+        for part in &caveat.short_forms {
+            if !known.contains(part) {
+                known.push(part.clone());
+            }
+        }
+    }
+
     /// Adds a message that a saved answer has to carry too.
     pub(crate) fn push_caveat(&self, caveat: Caveat) {
-        self.push_unique(caveat.summary.clone());
+        self.push_summary(&caveat);
         let caveats = &mut self.lock().caveats;
         if !caveats.contains(&caveat) {
             caveats.push(caveat);
@@ -39,16 +53,29 @@ impl MessageQueue {
         self.lock().caveats.clone()
     }
 
-    /// From now on, leaves out the messages that this text of a page has.
+    /// Forgets the page of an earlier command, and shortens the messages as the next page will.
+    pub(crate) fn begin_page(&self, detail: Detail) {
+        let mut messages = self.lock();
+        messages.page.clear();
+        messages.detail = Some(detail);
+    }
+
+    /// From now on, leaves out the messages that this part of a page has.
     pub(crate) fn omit_those_in(&self, page: String) {
-        self.lock().page = page;
+        self.lock().page += &page;
     }
 
     /// Takes the messages that are new since the last call.
     pub(crate) fn take_new(&self) -> Vec<String> {
         let mut messages = self.lock();
-        let mut new = messages.texts[messages.taken_count..].to_vec();
-        new.retain(|message| !says(&messages.page, message));
+        let detail = messages.detail.unwrap_or(Detail::Full);
+        let mut new = Vec::new();
+        for full in &messages.texts[messages.taken_count..] {
+            let text = detail.shorten(full.clone(), &messages.short_forms);
+            if !says(&messages.page, &text) {
+                new.push(text);
+            }
+        }
         messages.taken_count = messages.texts.len();
         new
     }

@@ -4,13 +4,14 @@ use super::exit_status::{CommandKind, Failure, usage_error};
 use super::flags::GlobalArgs;
 use super::kept_reading::KeptReading;
 use super::output::console::Console;
+use crate::answers::doubts::notes;
 use crate::answers::input::{AssessedClusters, InputRemark};
 use crate::base::caveat::Caveat;
 use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
 use crate::base::problem::Command;
-use crate::base::text::{HumanTime, join_examples, shell_quote_path};
+use crate::base::text::{Detail, shell_quote_path};
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::CopyCache;
 use crate::image::rewind::require_known;
@@ -18,11 +19,12 @@ use crate::image::{Needs, State};
 use crate::kafka::configs::parse_assumptions;
 use crate::log::{
     AssumedConfigs, CopySeries, FileGroups, Moment, MomentRange, Reading, ServerProperties,
-    file_name,
 };
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::render::Page;
 use crate::source::ArchiveCache;
+use clap::ArgMatches;
+use clap::parser::ValueSource;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -160,14 +162,10 @@ impl Context {
             return Ok(());
         };
         let supplied = SuppliedSchemas::load(path)?;
-        self.schemas = Some(supplied.schemas);
         if !supplied.skipped.is_empty() {
-            let skipped = supplied
-                .skipped
-                .iter()
-                .map(|file| format!("{} ({})", file_name(&file.path), file.reason));
-            self.queue_note(format!("--schema: skipped {}", join_examples(skipped)));
+            self.queue_remark(InputRemark::SkippedSchemas(&supplied));
         }
+        self.schemas = Some(supplied.schemas);
         Ok(())
     }
 
@@ -180,20 +178,15 @@ impl Context {
 
     /// Queues a note on the assumptions that the answer has needed.
     pub(crate) fn note_used_assumptions(&self) {
-        if let Some(note) = self.assumed_configs.describe_used() {
-            self.queue_note(note);
-        }
+        self.note_caveats(self.assumed_configs.describe_used().as_slice());
     }
 
     pub(crate) fn schemas(&self) -> &Schemas {
         self.schemas.as_deref().unwrap_or(Schemas::builtin())
     }
 
-    /// What a relative `--at` came to, since `-2h` does not count from now.
     pub(crate) fn note_requested_time(&self, time: Timestamp) {
-        let note =
-            format!("relative to the last record, the requested time is {}", HumanTime(time));
-        self.requested_time_note.push_unique(note);
+        self.requested_time_note.push_unique(notes::of_relative_time(time));
     }
 
     /// Drops that note, for a page that shows the time itself.
@@ -206,15 +199,39 @@ impl Context {
         self.notes.push_unique(message);
     }
 
+    pub(crate) fn queue_notes(&self, messages: impl IntoIterator<Item = String>) {
+        for message in messages {
+            self.queue_note(message);
+        }
+    }
+
+    /// Has the notes shorten their lists as the page of this command does.
+    pub(crate) fn set_detail_of_notes(&self, matches: &ArgMatches) {
+        let command = matches.subcommand().map_or(matches, |(_, command)| command);
+        let detail = if command.ids().any(|id| id == "verbose") {
+            Detail::from_verbose(command.value_source("verbose") == Some(ValueSource::CommandLine))
+        } else {
+            Detail::Overview
+        };
+        self.notes.begin_page(detail);
+        self.warnings.begin_page(detail);
+    }
+
     /// Queues a note on the inputs that a saved answer has to carry too.
     pub(crate) fn queue_remark(&self, remark: InputRemark<'_>) {
         self.notes.push_caveat(remark.into());
     }
 
+    pub(crate) fn queue_remarks(&self, remarks: Vec<Caveat>) {
+        for remark in remarks {
+            self.notes.push_caveat(remark);
+        }
+    }
+
     /// Queues the caveats of an answer as notes for stderr.
     pub(crate) fn note_caveats(&self, caveats: &[Caveat]) {
         for caveat in caveats {
-            self.queue_note(caveat.summary.clone());
+            self.notes.push_summary(caveat);
         }
     }
 

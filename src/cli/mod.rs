@@ -19,6 +19,7 @@ mod signal;
 mod threads;
 mod usage_hints;
 
+use crate::answers::doubts::notes;
 use crate::base::answer::Answer;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{TimeZone, escape_keeping_shell_quotes};
@@ -205,6 +206,7 @@ fn run(
         tokens.splitn(2, |token| token == name).filter(|side| side.iter().any(is_it)).count() > 1
     });
 
+    ctx.set_detail_of_notes(&matches);
     let resolved = cli.resolve_options(&matches, taken_paths, &mut ctx);
     let has_finite_output = cli.command.as_ref().is_some_and(Command::has_finite_output);
     let is_paged = console.is_terminal && !ctx.flags.no_pager && has_finite_output;
@@ -361,8 +363,7 @@ impl Cli {
         };
 
         if has_default_path && usage_hints::is_stdin_redirected() {
-            let note = "reading the current directory; to read standard input, pass - as PATH";
-            ctx.queue_note(note.to_owned());
+            ctx.queue_note(notes::UNREAD_STDIN.to_owned());
         }
     }
 

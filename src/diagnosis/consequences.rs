@@ -1,7 +1,7 @@
 //! What a problem does to partitions and other objects, in English.
 
 use crate::base::problem::{Consequence, ConsequenceKind, Problem};
-use crate::base::text::{Thousands, counted, join_and, join_examples_with_noun, to_sentence};
+use crate::base::text::{Detail, ShortForm, Thousands, counted, join_and, to_sentence};
 use crate::diagnosis::Diagnosis;
 use crate::image::Image;
 use crate::model::Id;
@@ -166,26 +166,32 @@ fn example(consequence: &Consequence) -> Option<String> {
     Some(if consequence.partition_count == 1 { name.clone() } else { format!("including {name}") })
 }
 
+/// The same as a part of a problem's text.
+pub(crate) fn list_objects(objects: &[AdminObject]) -> ShortForm {
+    let full = describe_objects(objects, Detail::Full);
+    ShortForm::equivalent(full, describe_objects(objects, Detail::Brief))
+}
+
 /// Names the topics and users, and counts the rest, whose IDs mean nothing to a reader. Objects of
 /// one kind must be next to each other.
-pub(crate) fn describe_objects(objects: &[AdminObject]) -> String {
+pub(crate) fn describe_objects(objects: &[AdminObject], detail: Detail) -> String {
     let mut phrases = Vec::new();
     for group in objects.chunk_by(|object, next| discriminant(object) == discriminant(next)) {
         phrases.push(match group[0] {
             AdminObject::Acl(_) => counted(group.len(), "ACL", "ACLs"),
             AdminObject::Config(..) => counted(group.len(), "config", "configs"),
             AdminObject::Quota(..) => counted(group.len(), "quota", "quotas"),
-            AdminObject::Scram { .. } => describe_credentials(group),
+            AdminObject::Scram { .. } => describe_credentials(group, detail),
             AdminObject::Topic(_) => {
                 let names: Vec<&str> = group.iter().filter_map(AdminObject::as_topic).collect();
-                join_examples_with_noun("topic", &names)
+                ShortForm::of_examples_with_noun("topic", &names).text(detail)
             }
         });
     }
     join_and(phrases)
 }
 
-fn describe_credentials(credentials: &[AdminObject]) -> String {
+fn describe_credentials(credentials: &[AdminObject], detail: Detail) -> String {
     let users = credentials.iter().filter_map(|credential| match credential {
         AdminObject::Scram { user, .. } => Some(&**user),
         _ => None,
@@ -193,5 +199,6 @@ fn describe_credentials(credentials: &[AdminObject]) -> String {
     let users: Vec<&str> = users.dedup().collect();
 
     let noun = if credentials.len() == 1 { "credential" } else { "credentials" };
-    format!("the SCRAM {noun} of {}", join_examples_with_noun("user", &users))
+    let users = ShortForm::of_examples_with_noun("user", &users);
+    format!("the SCRAM {noun} of {}", users.text(detail))
 }

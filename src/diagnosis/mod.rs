@@ -33,6 +33,7 @@ pub use situation::Situation;
 use crate::base::ids::Offset;
 use crate::base::problem::{BoundedProblemList, Code, Problems, Severity};
 use crate::base::sort::sorted_by_key;
+use crate::base::text::Detail;
 use crate::evidence::snapshots_and_epochs::{
     FullReplay, PassedChecks, log_and_snapshots_size, reopen_from_earliest, replay_unless_it_agrees,
 };
@@ -48,6 +49,7 @@ pub(crate) use causes::start_verdict::needs_absent_votes;
 use causes::{cause, disproved, severity_ranking, start_verdict, subjects};
 pub(crate) use consequences::{
     availability_consequences, describe_consequence, describe_consequences, describe_objects,
+    list_objects,
 };
 pub(crate) use cross_node::config_files;
 pub(crate) use cross_node::rule_causes::does_mask_hide_mistake;
@@ -570,12 +572,16 @@ impl Diagnosis {
     /// That risk as a line, if no problem would say so. A running cluster has such risks for a
     /// moment all the time, as before a compaction, so there only an edited limit counts.
     pub fn describe_precaution(&self) -> Option<String> {
+        self.describe_precaution_in(Detail::Full)
+    }
+
+    pub(crate) fn describe_precaution_in(&self, detail: Detail) -> Option<String> {
         let is_stopped = matches!(self.situation, Situation::Stopped { .. });
         let has_edited_limit = self.removals.iter().any(|it| it.is_edited_limit);
         if !(is_stopped || has_edited_limit) || self.worst_severity().is_some() {
             return None;
         }
-        Some(self.risk_on_start()?.explain("A start needs a precaution"))
+        Some(self.risk_on_start()?.explain("A start needs a precaution", detail))
     }
 
     /// The highest severity among the problems.

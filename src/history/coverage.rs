@@ -2,9 +2,10 @@
 
 use super::log_events::missing_offset_ranges;
 use super::{AffectedPartitions, HistoryBounds, PointInTime};
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_examples_with_noun};
+use crate::base::text::{HumanDuration, HumanTime, ShortForm, Thousands, counted};
 use crate::image::rewind::initial_unknowns;
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
@@ -62,10 +63,10 @@ impl PossibleRefusals {
     }
 
     /// Says which topics may have refused writes in these periods, and what settles that.
-    pub(crate) fn describe<'a>(
+    pub(crate) fn to_doubt<'a>(
         &self,
         periods: impl IntoIterator<Item = &'a PossibleRefusal>,
-    ) -> Option<String> {
+    ) -> Option<Caveat> {
         let periods = Vec::from_iter(periods);
         let first = HumanTime(periods.first()?.start.time);
         let topics = BTreeSet::from_iter(periods.iter().flat_map(|it| &it.partitions.topics));
@@ -73,12 +74,14 @@ impl PossibleRefusals {
             1 => format!("from {first}"),
             count => format!("in {}, first at {first}", counted(count, "period", "periods")),
         };
-        Some(format!(
+        let topics = ShortForm::of_examples_with_noun("topic", &Vec::from_iter(topics));
+        let summary = format!(
             "{} may have refused writes with acks=all {when}: {}. {}",
-            join_examples_with_noun("topic", &Vec::from_iter(topics)),
+            topics.full(),
             self.unseen.describe(),
             self.unseen.help()
-        ))
+        );
+        Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary).with_short_forms([topics]))
     }
 }
 

@@ -5,7 +5,7 @@ mod wording;
 
 pub(crate) use wording::on_nodes;
 
-use super::doubts::{Doubts, describe_assumed_values};
+use super::doubts::Doubts;
 use crate::base::answer::{Answer, Conclusion, Doubt, Emphasis, Headline};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Detail, HumanTime, counted, to_sentence};
@@ -227,8 +227,9 @@ impl<'a> AccessReview<'a> {
             } else {
                 doubts.open.push(caveat.summary.clone());
             }
+            doubts.short_forms.extend_from_slice(&caveat.short_forms);
         }
-        doubts.assumptions.extend(describe_assumed_values(image.log()));
+        doubts.add_assumed_values(image.log());
         doubts
     }
 
@@ -315,7 +316,7 @@ impl<'a> AccessReview<'a> {
                 AuthorizerDoubt::EveryClientIsSuperUser => is_gate && !is_granted,
             };
             let code = CaveatCode::UnusualAuthorizer;
-            self.caveats.push(Caveat { code, summary: doubt.describe(), is_doubt });
+            self.caveats.push(Caveat::new(code, doubt.describe(), is_doubt));
             if is_doubt {
                 first = first.or(Some(doubt));
             }

@@ -3,17 +3,21 @@
 
 use super::opening::{self, Opening};
 use super::summary::ClusterSummary;
+use super::summary::loss::SharedLoss;
 use super::{Check, CheckAnswer, CheckCommand, CheckFindings, copies, describe_doubts, start};
-use crate::answers::doubts::{Doubts, describe_assumed_values};
+use crate::answers::doubts::Doubts;
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::caveat::Caveat;
 use crate::base::problem::Severity;
-use crate::base::text::to_sentence;
+use crate::base::text::{Detail, Thousands, counted, to_sentence};
 use crate::diagnosis::{
     Cause, NotChecked, count_by_severity, describe_assumptions, without_older_records,
 };
 use crate::plan::Assessment;
 use crate::predict::Verdict;
+
+/// How many causes a page has without `-v`.
+const MAX_SHOWN_CAUSES: usize = 10;
 
 /// The answer about one cluster. Each `usize` is an index into the causes of its diagnosis.
 #[derive(Debug, Default)]
@@ -30,6 +34,11 @@ pub(crate) struct ClusterAnswer {
     pub problems: Vec<usize>,
     /// The others.
     pub notes: Vec<usize>,
+    /// The problems and notes that its page has.
+    pub shown: Vec<usize>,
+    pub shared_loss: SharedLoss,
+    /// What the page leaves out, and how to get it. Each is a sentence.
+    pub omissions: Vec<String>,
     /// That of the worst selected warning or error.
     pub severity: Option<Severity>,
     /// How many warnings and errors it leaves out.
@@ -63,6 +72,12 @@ impl ClusterAnswer {
         answer.has_steps = answer.needs_steps(check, assessment);
         answer.first_backup = answer.describe_backup_before_start(assessment);
         answer.doubts = answer.find_doubts(check, findings, judged, assessment);
+        if check.command != CheckCommand::Info {
+            answer.shown = answer.choose_shown(check);
+            let detail = Detail::from_verbose(check.is_verbose);
+            answer.shared_loss = assessment.shared_loss(&answer.shown, detail);
+            answer.omissions = answer.describe_omissions(check, assessment);
+        }
         // A copy that could not be read may be newer.
         if check.compares_copies(assessment) && !findings.has_read_error {
             answer.copy_to_keep = copies::describe_copy_to_keep(assessment);
@@ -138,6 +153,44 @@ impl ClusterAnswer {
         answer
     }
 
+    fn choose_shown(&self, check: &Check<'_>) -> Vec<usize> {
+        if check.is_verbose {
+            return [self.problems.as_slice(), &self.notes].concat();
+        }
+        self.problems.iter().copied().take(MAX_SHOWN_CAUSES).collect()
+    }
+
+    fn describe_omissions(&self, check: &Check<'_>, assessment: &Assessment) -> Vec<String> {
+        let mut more = Vec::new();
+        if let count @ 1.. = self.problems.len().saturating_sub(MAX_SHOWN_CAUSES) {
+            more.push(counted(count, "more problem", "more problems"));
+        }
+        if !self.notes.is_empty() {
+            more.push(counted(self.notes.len(), "more note", "more notes"));
+        }
+
+        let mut sentences = Vec::new();
+        if !more.is_empty() && !check.is_verbose {
+            sentences.push(format!("Use -v to see {}.", more.join(" and ")));
+        }
+        if self.accepted_count > 0 {
+            let cases = counted(Thousands(self.accepted_count), "known case", "known cases");
+            sentences.push(format!(
+                "The baseline accepts {cases}, counting each object that a problem affects."
+            ));
+        }
+        if !self.problems.is_empty() && super::is_past(assessment) {
+            sentences.push("For the next steps, run this without --at.".to_owned());
+        }
+
+        let causes = &assessment.diagnosis.causes;
+        let has_note = self.problems.iter().any(|index| !causes[*index].needs_action());
+        if has_note && !check.filter.only_codes.is_empty() && !check.counts(Severity::Info) {
+            sentences.push("To exit with 1 for a note, add --fail-on info.".to_owned());
+        }
+        sentences
+    }
+
     /// A command that selects some problems must not make the cluster look better than it is.
     fn describe_undismissed(&self, assessment: &Assessment, audit_command: &str) -> Headline {
         let causes = &assessment.diagnosis.causes;
@@ -186,7 +239,7 @@ impl ClusterAnswer {
         if findings.clusters.len() == 1 {
             doubts.add_caveats(findings.input_caveats);
         }
-        doubts.assumptions.extend(describe_assumed_values(&assessment.cluster.best_node().log));
+        doubts.add_assumed_values(&assessment.cluster.best_node().log);
         doubts.not_checked = find_not_checked(check, findings, assessment);
         doubts.is_of_pass = judged.is_pass(check, !self.problems.is_empty());
         doubts

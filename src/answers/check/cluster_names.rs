@@ -1,6 +1,6 @@
 //! What several clusters on one page are called, and how they are related.
 
-use crate::base::text::join_examples;
+use crate::base::text::{join_and, join_examples};
 use crate::evidence::{Cluster, ClusterRelation, IdCollision, strip_common_prefix};
 use crate::plan::Assessment;
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,9 +89,8 @@ fn successions(collisions: &[IdCollision]) -> BTreeMap<usize, Vec<&IdCollision>>
 
 fn describe_succession(all: &[Assessment], newest: usize, earlier: &[&IdCollision]) -> String {
     let newest = join_examples(covering_labels(&all[newest].cluster, all));
-    let older = join_examples(
-        earlier.iter().flat_map(|pair| covering_labels(&all[pair.older].cluster, all)),
-    );
+    let older =
+        join_and(earlier.iter().flat_map(|pair| covering_labels(&all[pair.older].cluster, all)));
 
     if earlier.iter().all(|pair| pair.relation == ClusterRelation::Reformatted) {
         return format!(

@@ -23,6 +23,7 @@ pub(crate) use copies::{copy_to_keep, describe_agreement};
 pub(crate) use summary::advice::{
     Advice, AdvisedSteps, ShownFix, bootstrap_metadata_version, shown_fixes,
 };
+pub(crate) use summary::loss::{LossList, SharedLoss};
 pub(crate) use summary::{ClusterSummary, Standing, limits_of_headline, summarize_clusters};
 
 use super::doubts::{Doubts, dead_node};
@@ -30,7 +31,7 @@ use super::input::of_unknown_records;
 use crate::base::answer::{Answer, AnswerStatus, Conclusion, Doubt, Emphasis, Headline};
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Problem, Severity};
-use crate::base::text::{says, to_sentence};
+use crate::base::text::{Detail, says, to_sentence};
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rules::RULES;
 use crate::diagnosis::{Cause, CauseFilter, Diagnosis};
@@ -65,6 +66,8 @@ pub(crate) struct Check<'a> {
     pub selects_by_symptom: bool,
     /// Whether the answer includes what rarely matters.
     pub is_verbose: bool,
+    /// How much its headlines have of a long list.
+    pub detail: Detail,
 }
 
 /// What was found in the paths.
@@ -119,7 +122,7 @@ pub(crate) struct CheckAnswer {
     pub blind_spot: Option<BlindSpot>,
     /// What concerns no single cluster, unless that is the headline.
     pub about_paths: Headline,
-    /// Those about `server.properties` files that were passed without any metadata.
+    /// Those about files that belong to no single cluster.
     pub doubts_about_files: Doubts,
     /// One for each cluster that was found.
     pub clusters: Vec<ClusterAnswer>,
@@ -223,6 +226,7 @@ pub(crate) fn doubt_codes(
         is_strict: false,
         selects_by_symptom: false,
         is_verbose: false,
+        detail: Detail::Full,
     };
 
     let mut answer = Answer::shown()
@@ -306,7 +310,7 @@ impl Check<'_> {
 
         let mut judged = CheckAnswer { answer, blind_spot, ..CheckAnswer::default() };
         if self.requires_safe_start {
-            safe_start::require(&mut judged, findings);
+            safe_start::require(&mut judged, findings, self.detail);
         }
         if self.is_strict {
             let nodes = findings.clusters.iter().flat_map(|it| &it.cluster.nodes);
@@ -333,6 +337,10 @@ impl Check<'_> {
                 is_of_pass: judged.is_pass(self, !audit.problems.is_empty()),
                 ..Doubts::default()
             };
+            judged.doubts_about_files.add_caveats(findings.input_caveats);
+        } else if findings.clusters.len() > 1 && self.command != CheckCommand::Info {
+            let has_problems = judged.clusters.iter().any(|it| !it.problems.is_empty());
+            judged.doubts_about_files.is_of_pass = judged.is_pass(self, has_problems);
             judged.doubts_about_files.add_caveats(findings.input_caveats);
         }
         judged.about_paths = match findings.clusters {

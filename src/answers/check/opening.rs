@@ -25,18 +25,20 @@ impl Opening<'_> {
         let assessment = self.assessment;
         let is_verify = self.check.command == CheckCommand::Verify;
         let is_plan = self.findings.is_recovery_plan;
+        let detail = self.check.detail;
 
         let mut lines = Headline::default();
         if self.judged.doubt_about_start.is_some() && !is_plan {
             // The first line answers the question that the exit status is about.
-            start::add_verdict(assessment, true, &mut lines);
+            start::add_verdict(assessment, true, detail, &mut lines);
             self.add_findings(&mut lines);
         } else {
             self.add_findings(&mut lines);
             if is_verify && !is_plan {
-                start::add_verdict(assessment, self.check.requires_safe_start, &mut lines);
+                start::add_verdict(assessment, self.check.requires_safe_start, detail, &mut lines);
             } else if assessment.plan.has_only_advice_steps() {
-                lines.push_all(assessment.diagnosis.describe_precaution(), Emphasis::Plain);
+                lines
+                    .push_all(assessment.diagnosis.describe_precaution_in(detail), Emphasis::Plain);
             }
         }
 

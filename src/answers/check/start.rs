@@ -2,7 +2,7 @@
 
 use crate::base::answer::{Emphasis, Headline};
 use crate::base::problem::Code;
-use crate::base::text::{Thousands, counted, to_sentence};
+use crate::base::text::{Detail, Thousands, counted, says, to_sentence};
 use crate::diagnosis::{Diagnosis, MissingProof, NotChecked, Unchecked};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::plan::Assessment;
@@ -70,7 +70,12 @@ pub(crate) fn describe_shared_startup(cluster: &Cluster, outcome: &Outcome) -> O
 ///
 /// It adds nothing for loose files, on which no node starts, nor if the headline already says not
 /// to start.
-pub(super) fn add_verdict(assessment: &Assessment, is_required: bool, headline: &mut Headline) {
+pub(super) fn add_verdict(
+    assessment: &Assessment,
+    is_required: bool,
+    detail: Detail,
+    headline: &mut Headline,
+) {
     let Assessment { cluster, diagnosis, .. } = assessment;
     if cluster.one_copy_per_node().is_empty() || assessment.verdict_warning().is_some() {
         return;
@@ -91,7 +96,7 @@ pub(super) fn add_verdict(assessment: &Assessment, is_required: bool, headline: 
             Emphasis::Plain,
         ),
         Verdict::Unknown(_) => {
-            headline.push_all(describe_doubt(diagnosis, is_required), Emphasis::Plain);
+            headline.push_all(describe_doubt(diagnosis, is_required, detail), Emphasis::Plain);
         }
         Verdict::CannotStart(StartFailure::NodeFails) => {
             headline.push("At least one node would fail to start.", Emphasis::Error);
@@ -108,13 +113,13 @@ pub(super) fn add_verdict(assessment: &Assessment, is_required: bool, headline: 
     }
 }
 
-fn describe_doubt(diagnosis: &Diagnosis, is_required: bool) -> Option<String> {
+fn describe_doubt(diagnosis: &Diagnosis, is_required: bool, detail: Detail) -> Option<String> {
     let doubt = diagnosis.doubt.as_ref()?;
     if is_required {
-        return Some(doubt.explain("Cannot tell whether a start is safe"));
+        return Some(doubt.explain("Cannot tell whether a start is safe", detail));
     }
     if let Some(risk) = find_precaution(diagnosis) {
-        return Some(risk.explain("A start needs a precaution"));
+        return Some(risk.explain("A start needs a precaution", detail));
     }
     if diagnosis.worst_severity().is_some() || !may_be_started(doubt) {
         return None;
@@ -146,8 +151,11 @@ fn may_be_started(doubt: &MissingProof) -> bool {
 /// The missing proof of a safe start, for an answer whose first lines do not name it.
 pub(super) fn unproven_start(assessment: &Assessment) -> Option<NotChecked> {
     let doubt = assessment.diagnosis.doubt.as_ref().filter(|doubt| may_be_started(doubt))?;
-    let is_named =
-        find_precaution(&assessment.diagnosis).is_some() || doubt.reason == UnknownReason::Problems;
+    let mut verdict = Headline::default();
+    add_verdict(assessment, false, Detail::Full, &mut verdict);
+    let is_named = doubt.remedy.as_ref().is_some_and(|remedy| says(&verdict.text(), remedy))
+        || find_precaution(&assessment.diagnosis).is_some()
+        || doubt.reason == UnknownReason::Problems;
     if is_named || assessment.cluster.one_copy_per_node().is_empty() {
         return None;
     }

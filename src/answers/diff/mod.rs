@@ -208,11 +208,7 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         let should_be_later = self.sources.are_whole_copies && keeps_writing(after);
         if is_reversed(before, after) {
             let is_doubt = self.gate.is_about_risks() && (totals.changes > 0 || should_be_later);
-            return Some(Caveat {
-                code: CaveatCode::ReversedStates,
-                summary: headline::REVERSED.into(),
-                is_doubt,
-            });
+            return Some(Caveat::new(CaveatCode::ReversedStates, headline::REVERSED, is_doubt));
         }
 
         // Of a mask and a password, neither is a copy of the other, and they may differ.

@@ -263,7 +263,7 @@ impl DiffQuestion<'_, '_> {
             places.join(", and ")
         );
         let is_doubt = unknown.risks.into_iter().any(|code| self.would_fail_on(code));
-        Some(Caveat { code: CaveatCode::UnknownConfigs, summary, is_doubt })
+        Some(Caveat::new(CaveatCode::UnknownConfigs, summary, is_doubt))
     }
 
     pub(super) fn has_unknown_defaults(&self) -> bool {
@@ -315,7 +315,7 @@ impl DiffQuestion<'_, '_> {
 }
 
 fn not_compared(summary: impl Into<String>, is_doubt: bool) -> Caveat {
-    Caveat { code: CaveatCode::NotCompared, summary: summary.into(), is_doubt }
+    Caveat::new(CaveatCode::NotCompared, summary, is_doubt)
 }
 
 /// Whether a node is registered, or is a voter.

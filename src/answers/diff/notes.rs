@@ -2,7 +2,7 @@
 
 use super::{DiffAnswer, DiffQuestion};
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Detail, Thousands, counted};
 use crate::diff::Totals;
 use crate::evidence::describe_lost_records;
 
@@ -47,7 +47,8 @@ impl DiffQuestion<'_, '_> {
         }
 
         let caveats = answer.verdict.caveats().iter().filter(|it| answer.needs_note(it, shown));
-        notes.extend(caveats.map(|caveat| caveat.summary.clone()));
+        let detail = if shown == Shown::Page { Detail::Brief } else { Detail::Full };
+        notes.extend(caveats.map(|caveat| caveat.text(detail)));
         notes.extend(self.describe_damage(&answer.totals));
         notes
     }

@@ -2,7 +2,7 @@
 
 use super::DiffQuestion;
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{ShortForm, Thousands, counted};
 use crate::diff::{Difference, RiskCode, Totals};
 use crate::model::effective_configs::SharedUnseen;
 
@@ -68,6 +68,7 @@ impl DiffQuestion<'_, '_> {
         }
 
         let mut clauses = Vec::new();
+        let mut short_form = None;
         if partly_rated > 0 {
             let changes = counted(Thousands(partly_rated), "change", "changes");
             clauses.push(format!(
@@ -83,6 +84,11 @@ impl DiffQuestion<'_, '_> {
             let count =
                 counted(Thousands(totals.unrated_object_count()), "change is", "changes are");
             clauses.push(format!("{count} unrated"));
+            // The headline of a page has the count. Unseen configs are described without a lead.
+            let is_cure_next =
+                is_masked || has_unknown_past || !are_unrated_only_by_configs(totals);
+            let lead = if is_cure_next { "for a rating, " } else { "" };
+            short_form = Some(ShortForm::equivalent(format!("{count} unrated; "), lead));
         } else if clauses.is_empty() {
             clauses.push("some risks may be missing, because they depend on unknown values".into());
         }
@@ -102,7 +108,8 @@ impl DiffQuestion<'_, '_> {
             let cure = "include a broker's server.properties for both states";
             (CaveatCode::UnknownConfigs, cure.to_owned())
         };
-        Some(Caveat { code, summary: format!("{}; {cure}", clauses.join("; ")), is_doubt })
+        let summary = format!("{}; {cure}", clauses.join("; "));
+        Some(Caveat::new(code, summary, is_doubt).with_short_forms(short_form))
     }
 }
 

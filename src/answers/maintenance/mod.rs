@@ -9,7 +9,7 @@ pub(crate) mod request_steps;
 mod request_wording;
 pub(crate) mod row;
 
-use super::doubts::{Doubts, describe_assumed_values};
+use super::doubts::Doubts;
 use crate::base::answer::{Answer, AnswerStatus, Doubt, Emphasis, Headline};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
@@ -123,13 +123,14 @@ impl StepBasis<'_> {
         let mut assumptions = Vec::from_iter(wording.assumption);
         assumptions.extend(self.describe_lag());
         open.extend(self.describe_unreadable_files());
-        assumptions.extend(describe_assumed_values(&self.assessment.cluster.best_node().log));
         let mut doubts = Doubts {
             open,
             assumptions,
             not_checked: without_older_records(&self.premises.not_checked),
             is_of_pass: answer.status() == AnswerStatus::Clear,
+            ..Doubts::default()
         };
+        doubts.add_assumed_values(&self.assessment.cluster.best_node().log);
         doubts.add_caveats(self.file_caveats.iter().filter(|it| it.code != CaveatCode::DeadNode));
         StepAnswer {
             doubts: doubts.apart_from(&headline),

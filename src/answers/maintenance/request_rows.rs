@@ -3,7 +3,7 @@
 use super::request_wording::{describe_condition, format_nodes_with_configs};
 use super::row::StepRow;
 use crate::base::answer::Emphasis;
-use crate::base::text::{Thousands, join_and, join_examples, join_with_noun};
+use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::plan::upgrade::{Preflight, VariantVerdict};
 use crate::predict::upgrade::{
@@ -63,11 +63,8 @@ pub(crate) fn refused_config_rows(preflight: &Preflight) -> Vec<StepRow> {
             }));
         }
         let setting = if value.is_empty() { key.clone() } else { format!("{key}={value}") };
-        let source = if files.is_empty() {
-            "its server.properties".to_owned()
-        } else {
-            join_examples(&files)
-        };
+        let source =
+            if files.is_empty() { "its server.properties".to_owned() } else { join_and(&files) };
         let nodes = format_nodes_with_configs(&problems);
         let reason = reason.as_deref().unwrap_or_default();
         let message = if problems.iter().all(|problem| problem.is_about_whole_file) {

@@ -127,6 +127,12 @@ impl Problem {
         self
     }
 
+    /// Adds the note on the objects whose changes could be lost.
+    pub(crate) fn add_changes_at_risk(&mut self, objects: ShortForm) {
+        self.notes.push(Note::AtRisk(format!("You could lose changes to {}.", objects.full())));
+        self.short_forms.push(objects);
+    }
+
     /// Adds a remark that has these names between `lead` and `tail`.
     pub(crate) fn add_listing(&mut self, lead: &str, names: &[impl Display], tail: &str) {
         let list = ShortForm::of_names(names);

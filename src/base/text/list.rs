@@ -166,6 +166,18 @@ impl ShortForm {
         Self { full, short: join_examples(names), hides_items }
     }
 
+    /// The same without a pointer to `-v`, for the middle of a sentence that has an aside already.
+    pub(crate) fn of_examples(names: &[impl fmt::Display]) -> Self {
+        let Self { full, short, .. } = Self::of_names(names);
+        Self::equivalent(full, short)
+    }
+
+    /// `topics a, b, c and 9 more`, also without that pointer.
+    pub(crate) fn of_examples_with_noun(noun: &str, names: &[impl fmt::Display]) -> Self {
+        let full = with_noun(noun, names.len(), Self::of_names(names).full());
+        Self::equivalent(full, join_examples_with_noun(noun, names))
+    }
+
     /// The part as it is written into its text.
     pub(crate) fn full(&self) -> &str {
         &self.full

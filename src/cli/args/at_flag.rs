@@ -1,6 +1,7 @@
 //! A point in time as every command takes it: an offset, a time, or the last one at which nothing
 //! was wrong.
 
+use crate::answers::doubts::notes;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{HumanTime, TimeSpec};
 use crate::cli::context::{Context, InputRequest};
@@ -141,13 +142,9 @@ fn move_out_of_write(
         return Some(moment);
     };
 
-    let place = if write.is_transaction { "a transaction" } else { "a batch" };
-    let (settled, reason) = match write.last {
-        _ if moves_back => (write.before, ", so the state before it"),
-        Some(last) => (last, ", so the state at its end"),
-        None => (write.before, " that never ends, so the state before it"),
-    };
-    ctx.queue_note(format!("offset {offset} is inside {place}{reason} is used (offset {settled})"));
+    let settled = if moves_back { write.before } else { write.last.unwrap_or(write.before) };
+    let is_left_open = !moves_back && write.last.is_none();
+    ctx.queue_note(notes::of_split_write(offset, settled, write.is_transaction, is_left_open));
     Some(Moment::Offset(settled))
 }
 

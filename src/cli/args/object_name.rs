@@ -1,6 +1,6 @@
 //! The OBJECT of a command, and what is said if the files lack it.
 
-use crate::base::text::{Escaped, counted};
+use crate::base::text::Escaped;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::Failure;
 use crate::history::{ObjectName, ResolvedName};
@@ -24,26 +24,6 @@ impl Context {
         // The command reports the error when it opens the log itself.
         let Ok(log) = self.open_log(path, input) else { return name.clone() };
         name.resolve(State::read(log).image()).name
-    }
-
-    /// Kafka removes a topic, an ACL or a token by its ID, which does not say what it was.
-    pub(crate) fn note_unknown_removals(&self, count: u64) {
-        if count > 0 {
-            let removals = counted(count, "removal", "removals");
-            self.queue_note(format!(
-                "not shown: {removals} that may match, because these files have only the ID of the \
-                 topic, ACL or token; `kraftlens history PATH` lists all events"
-            ));
-        }
-    }
-
-    /// Says on stderr why an answer about an object is empty, unless `--quiet`.
-    pub(crate) fn note_absence(&self, resolved: &ResolvedName, log: &Log) {
-        let reason = resolved.describe_absence();
-        self.queue_note(match resolved.help(log) {
-            Some(help) => format!("{reason}; {help}"),
-            None => reason,
-        });
     }
 }
 

@@ -1,6 +1,7 @@
 //! Opens PATH for commands that need a single state, as the flags and the request say.
 
 use super::contradictions::StateCaveats;
+use crate::answers::doubts::notes;
 use crate::answers::input::InputRemark;
 use crate::base::error::Result;
 use crate::base::problem::Defects;
@@ -60,8 +61,7 @@ impl Context {
     ) -> Result<Arc<Log>> {
         let log = self.opener(input).open(path, base)?;
         if self.flags.reveal && log.is_masked() {
-            let note = "there is nothing to reveal: these files are from a masked bundle";
-            self.queue_note(note.to_owned());
+            self.queue_note(notes::NOTHING_TO_REVEAL.to_owned());
         }
         Ok(log)
     }

@@ -1,6 +1,6 @@
 //! Flags for facts that are not in the metadata log.
 
-use crate::answers::input::InputRemark;
+use crate::answers::input::{InputRemark, is_about_config, of_unused_configs};
 use crate::base::error::{Error, Result};
 use crate::cli::context::{Context, InputRequest};
 use crate::evidence::{
@@ -468,7 +468,7 @@ impl Context {
     /// Says why static configs are not used.
     pub(crate) fn note_configs(&self, notes: &[String]) {
         for note in notes {
-            self.queue_remark(InputRemark::RejectedConfigs(note));
+            self.queue_remark(InputRemark::RejectedConfigs(note, None));
         }
     }
 
@@ -514,9 +514,9 @@ impl Context {
         }
 
         let evidence = self.catalog(&[path.to_owned()], input).collect_newest(sections, &options);
-        self.note_configs(&evidence.config_notes);
+        self.queue_remarks(of_unused_configs(&evidence, false));
         for error in &evidence.read_errors {
-            if error.location().file.as_deref().is_some_and(may_be_config) {
+            if is_about_config(error) {
                 self.queue_remark(InputRemark::UnreadableConfig(error));
             }
         }

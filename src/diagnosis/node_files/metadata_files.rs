@@ -1,6 +1,5 @@
 //! The problems of one node's metadata files, ranked by what they do to its next start.
 
-use crate::base::ids::Offset;
 use crate::base::problem::{
     CausedBy, Code, DataLoss, Defect, Fix, Note, Problem, Problems, Severity, StartupEffect,
 };
@@ -162,20 +161,14 @@ pub(crate) fn apply_startup_effects(
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)
             && problem.severity == Severity::Error;
         if is_truncated && let Some((from, _)) = problem.lost_offsets() {
-            problem.notes.extend(at_risk_objects_fact(&election.cluster.nodes[node], from));
+            let changes = admin_changes_since(&election.cluster.nodes[node], from, None);
+            let objects = Vec::from_iter(changes);
+            if !objects.is_empty() {
+                problem.add_changes_at_risk(crate::diagnosis::list_objects(&objects));
+            }
         }
     }
     first
-}
-
-/// A note on what administrators changed in a node's records from an offset on.
-fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<Note> {
-    let objects = Vec::from_iter(admin_changes_since(node, from, None));
-    if objects.is_empty() {
-        return None;
-    }
-    let objects = crate::diagnosis::describe_objects(&objects);
-    Some(Note::AtRisk(format!("You could lose changes to {objects}.")))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.

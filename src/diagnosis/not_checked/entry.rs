@@ -117,6 +117,10 @@ impl NotChecked {
         Self { kind, phrase: phrase.into(), short_form: None }
     }
 
+    pub(crate) fn with_short_form(self, short_form: Option<ShortForm>) -> Self {
+        Self { short_form, ..self }
+    }
+
     /// An entry whose phrase is `lead` and then a part that only `-v` shows in full.
     pub(crate) fn ending_in(kind: Unchecked, lead: &str, ending: ShortForm) -> Self {
         Self { kind, phrase: format!("{lead}{}", ending.full()), short_form: Some(ending) }

@@ -2,7 +2,7 @@
 //! seen with them.
 
 use super::{MissingProof, Proven};
-use crate::base::text::{join_and, join_examples};
+use crate::base::text::{ShortForm, join_and};
 use crate::evidence::{Cluster, Fit, Node, NodeIndex, PackedDoubt};
 use crate::predict::UnknownReason;
 
@@ -29,8 +29,9 @@ fn check_configs(cluster: &Cluster) -> Proven<()> {
     let doubt = MissingProof::new(UnknownReason::IgnoredConfigs);
     if !cluster.ignored_configs.is_empty() {
         let paths = Vec::from_iter(cluster.ignored_configs.iter().map(|file| file.path.display()));
-        let entry = format!("whether a node runs with {}", join_examples(&paths));
-        return Err(doubt.listed_as(entry).settled_by(format!(
+        let list = ShortForm::of_examples(&paths);
+        let entry = format!("whether a node runs with {}", list.full());
+        return Err(doubt.listed_as(entry).with_list(list).settled_by(format!(
             "pass each node's file with --server-properties, or move away those that no node \
              uses: {}",
             join_and(&paths)

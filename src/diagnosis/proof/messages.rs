@@ -1,9 +1,7 @@
 //! The proofs that a start removes no message in a way that the simulation leaves out.
 
 use super::{MissingProof, Proven};
-use crate::base::text::{
-    Thousands, counted, join_all_with_noun, join_examples, join_examples_with_noun, join_with_noun,
-};
+use crate::base::text::{ShortForm, Thousands, counted, join_all_with_noun, join_with_noun};
 use crate::diagnosis::name_backup_contents;
 use crate::predict::{ExposedTail, Removal, RemovalCause, RiskyFile, UnknownReason};
 use itertools::Itertools as _;
@@ -24,14 +22,16 @@ pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
     let lacking = Vec::from_iter(tails.iter().flat_map(|tail| &tail.lacking).sorted().dedup());
     let count = tails.iter().map(|tail| tail.message_count).fold(0, u64::saturating_add);
     let acks = if tails.iter().any(|tail| tail.may_be_committed) { "all" } else { "1" };
+    let names = ShortForm::of_examples(&Vec::from_iter(tails.iter().map(ExposedTail::name)));
     let cause = format!(
         "{} could be elected without the last {} of {}, which may have been acknowledged with \
          acks={acks}",
         join_with_noun("broker", &lacking),
         counted(Thousands(count), "message", "messages"),
-        join_examples(tails.iter().map(ExposedTail::name))
+        names.full()
     );
-    let missing = MissingProof::new(UnknownReason::UncommittedMessages).because(cause);
+    let missing =
+        MissingProof::new(UnknownReason::UncommittedMessages).because(cause).with_list(names);
     if !tails.iter().any(ExposedTail::needs_backup) {
         return Err(missing);
     }
@@ -54,9 +54,10 @@ pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {
 
     let brokers = join_with_noun("broker", &Vec::from_iter(&first.brokers));
     let topics = Vec::from_iter(first.partitions.iter().map(|(topic, _)| topic).dedup());
-    let topics = join_examples_with_noun("topic", &topics);
+    let list = ShortForm::of_examples_with_noun("topic", &topics);
+    let topics = list.full();
     let bundle_again = format!("bundle {brokers} again");
-    Err(match (&first.cause, first.needs_newer_bundle) {
+    let missing = match (&first.cause, first.needs_newer_bundle) {
         (RemovalCause::Retention(setting), true) => MissingProof::new(UnknownReason::Retention)
             .because(format!("an older bundle does not show whether {topics} fit {setting}"))
             .settled_by(bundle_again),
@@ -70,9 +71,10 @@ pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {
             .because(format!("an older bundle does not show the leftover files of {topics}"))
             .settled_by(bundle_again),
         (RemovalCause::File(kind), false) => MissingProof::new(UnknownReason::ReplicaFiles)
-            .because(format!("{brokers} {}", describe_risk(*kind, &topics)))
+            .because(format!("{brokers} {}", describe_risk(*kind, topics)))
             .listed_as(format!("the {} of {topics} on {brokers}", kind.name())),
-    })
+    };
+    Err(missing.with_list(list))
 }
 
 fn describe_risk(kind: RiskyFile, topics: &str) -> String {

@@ -18,7 +18,7 @@ pub(crate) use configs::is_config_whole;
 use super::causes::backup_before_start::BackupBeforeStart;
 use super::not_checked::{Bearing, NotChecked, Unchecked};
 use super::{Cause, Situation};
-use crate::base::text::to_sentence;
+use crate::base::text::{Detail, ShortForm, to_sentence};
 use crate::evidence::Cluster;
 use crate::image::Image;
 use crate::predict::{Loss, NoLoss, Outcome, Removal, UnknownReason, Verdict};
@@ -57,25 +57,46 @@ impl Verdict<Proof> {
 pub(crate) struct MissingProof {
     pub(crate) reason: UnknownReason,
     /// A clause that follows "because".
-    pub(crate) cause: String,
+    cause: String,
     /// An instruction. `None` if the problems or the steps say what to do.
     pub(crate) remedy: Option<String>,
     /// Its entry under "Not checked", unless another entry says the same.
     entry: Option<String>,
+    /// The list in the cause or in the entry. The remedy is a step, and is never cut.
+    list: Option<ShortForm>,
 }
 
 impl MissingProof {
     pub(super) fn new(reason: UnknownReason) -> Self {
-        Self { reason, cause: reason.code_and_clause().1.to_owned(), remedy: None, entry: None }
+        Self {
+            reason,
+            cause: reason.code_and_clause().1.to_owned(),
+            remedy: None,
+            entry: None,
+            list: None,
+        }
     }
 
     /// `answer`, with the cause and the remedy.
-    pub(crate) fn explain(&self, answer: &str) -> String {
-        let mut text = format!("{answer}, because {}.", self.cause);
+    pub(crate) fn explain(&self, answer: &str, detail: Detail) -> String {
+        let mut text = format!("{answer}, because {}.", self.cause(detail));
         if let Some(remedy) = &self.remedy {
             text += &format!(" {}", to_sentence(remedy));
         }
         text
+    }
+
+    pub(crate) fn cause(&self, detail: Detail) -> String {
+        detail.shorten(self.cause.clone(), &self.list)
+    }
+
+    fn with_list(self, list: ShortForm) -> Self {
+        Self { list: Some(list), ..self }
+    }
+
+    fn to_entry(&self) -> Option<NotChecked> {
+        let entry = NotChecked::new(Unchecked::Proof(self.reason), self.entry.as_ref()?);
+        Some(entry.with_short_form(self.list.clone()))
     }
 
     fn because(self, cause: String) -> Self {
@@ -216,8 +237,7 @@ impl Proofs {
     /// The entries under "Not checked" for the proofs that no other entry stands for.
     pub(super) fn entries(&self) -> Vec<NotChecked> {
         let doubts = self.doubts_about_files().chain(self.no_removals.as_ref().err());
-        let entries = doubts.filter_map(|it| Some((it.reason, it.entry.clone()?)));
-        entries.map(|(reason, entry)| NotChecked::new(Unchecked::Proof(reason), entry)).collect()
+        doubts.filter_map(MissingProof::to_entry).collect()
     }
 }
 

@@ -4,7 +4,7 @@ use super::absent_nodes::{adopt_configs, is_bundled, is_example, is_of_other_hos
 use super::{Collector, Evidence};
 use crate::base::error::Error;
 use crate::base::ids::NodeId;
-use crate::base::text::join_and;
+use crate::base::text::{ShortForm, join_and};
 use crate::evidence::NodeProfile;
 use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node};
@@ -304,8 +304,9 @@ impl Collector<'_> {
         };
         let mut reason = format!("{cause}; {advice} with --server-properties");
         if !others.is_empty() {
-            let paths = others.iter().map(|file| file.path.display());
-            reason += &format!(" (likewise {})", join_and(paths));
+            let paths = Vec::from_iter(others.iter().map(|file| file.path.display()));
+            let list = evidence.unused_config_list.insert(ShortForm::of_names(&paths));
+            reason += &format!(" (likewise {})", list.full());
         }
         let error = Error::io(io::Error::other(reason), &first.path);
 

@@ -19,7 +19,7 @@ use super::{Cluster, Node, Sighting, running};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect, Defects};
 use crate::base::sort::sort_by;
-use crate::base::text::parse_time;
+use crate::base::text::{ShortForm, parse_time};
 use crate::evidence::log_dirs::LogDir;
 use crate::log::{
     DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, UnreadFile,
@@ -54,6 +54,8 @@ pub struct Evidence {
     pub server_logs: Vec<PathBuf>,
     /// Why static configs that were given or found are not used, or only in part.
     pub config_notes: Vec<String>,
+    /// The list of unused files in those notes, and in `non_kafka_path_errors`.
+    pub(crate) unused_config_list: Option<ShortForm>,
 }
 
 impl Evidence {

@@ -1,7 +1,7 @@
 //! What the nodes of a cluster are called in messages.
 
 use crate::base::ids::NodeId;
-use crate::base::text::{capitalize, join_all_with_noun, join_and, join_examples, join_with_noun};
+use crate::base::text::{capitalize, join_all_with_noun, join_and, join_with_noun};
 use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
 
@@ -88,7 +88,7 @@ impl Cluster {
         match self.sorted_unique_ids(nodes) {
             Some(ids) => join_with_noun(noun, &ids),
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_examples(nodes.iter().map(|&node| self.label_in_sentence(node))),
+            None => join_and(nodes.iter().map(|&node| self.label_in_sentence(node))),
         }
     }
 }

@@ -105,7 +105,7 @@ impl BlindSpots {
     pub(crate) fn refused_writes(&self, query: &Query) -> Option<Caveat> {
         let periods = self.possible_refusals.periods.iter();
         let matching = periods.filter(|period| PossibleRefusalRow::may_match(query, period));
-        Some(Caveat::doubt(CaveatCode::UnknownConfigs, self.possible_refusals.describe(matching)?))
+        self.possible_refusals.to_doubt(matching)
     }
 
     /// Says what settles it if an event matches only if it has made partitions refuse writes.
@@ -122,8 +122,7 @@ impl BlindSpots {
         }
         let mut rows = rows.iter().filter(|row| row.may_refuse_writes);
         rows.find(|row| matches!(query.decide(*row), Match::Possible { .. }))?;
-        let summary = self.possible_refusals.describe(&self.possible_refusals.periods)?;
-        Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
+        self.possible_refusals.to_doubt(&self.possible_refusals.periods)
     }
 
     /// Why the files may lack a row of any kind that the query would match.

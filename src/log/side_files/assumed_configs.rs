@@ -1,6 +1,7 @@
 //! The static configs that the user states with `--assume`.
 
-use crate::base::text::{join_and, join_examples};
+use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::text::ShortForm;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
@@ -36,11 +37,17 @@ impl AssumedConfigs {
         used.iter().map(|(key, value)| format!("{key}={value}")).collect()
     }
 
-    /// A clause that names them. `None` if none was needed.
-    pub(crate) fn describe_used(&self) -> Option<String> {
+    /// A remark that names them. `None` if none was needed.
+    pub(crate) fn describe_used(&self) -> Option<Caveat> {
         let used = self.used();
-        // The defaults may have filled in dozens of keys.
-        let list = if self.has_defaults { join_examples(&used) } else { join_and(&used) };
-        (!used.is_empty()).then(|| format!("this answer assumes {list} (--assume)"))
+        if used.is_empty() {
+            return None;
+        }
+
+        let list = ShortForm::of_examples(&used);
+        let summary = format!("this answer assumes {} (--assume)", list.full());
+        // The defaults may have filled in dozens of keys. What the user has typed is never cut.
+        let short_form = self.has_defaults.then_some(list);
+        Some(Caveat::remark(CaveatCode::AssumedConfigs, summary).with_short_forms(short_form))
     }
 }

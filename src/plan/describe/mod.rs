@@ -10,7 +10,7 @@ use super::{
 };
 use crate::base::problem::{Code, Command, Fix, FixAction, When};
 use crate::base::text::{
-    Detail, Thousands, counted, join_all_with_noun, join_and, join_examples, sentence_to_clause,
+    Detail, ShortForm, Thousands, counted, join_all_with_noun, join_and, sentence_to_clause,
 };
 use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
@@ -343,8 +343,8 @@ impl Assessment {
 
     /// One phrase for each kind of loss in the plan. Each completes "You could lose". The replicas
     /// of a deleted topic count only if a problem says that the deletion may be a mistake.
-    pub(crate) fn describe_loss(&self) -> Vec<String> {
-        self.plan.loss.describe(&self.cluster, self.names_deletions())
+    pub(crate) fn describe_loss(&self, detail: Detail) -> Vec<String> {
+        self.plan.loss.describe(&self.cluster, self.names_deletions(), detail)
     }
 
     /// Whether incomplete replicas are all that [`Self::describe_loss`] is about.
@@ -366,10 +366,12 @@ impl Assessment {
 }
 
 impl Loss {
-    fn describe(&self, cluster: &Cluster, names_deletions: bool) -> Vec<String> {
-        let mut phrases = Vec::from_iter(self.describe_metadata());
+    fn describe(&self, cluster: &Cluster, names_deletions: bool, detail: Detail) -> Vec<String> {
+        let mut phrases = Vec::from_iter(self.describe_metadata(detail));
 
-        if let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::RenamedToStray) {
+        if let Some((replicas, topics)) =
+            self.describe_replicas(ReplicaFate::RenamedToStray, detail)
+        {
             let counts = count_strayed_messages(cluster, self).into_values();
             let messages = match counts.fold(0, u64::saturating_add) {
                 0 => "any messages".to_owned(),
@@ -378,9 +380,9 @@ impl Loss {
             phrases
                 .push(format!("{messages} in {topics} ({replicas} would be renamed to *-stray)"));
         }
-        phrases.extend(describe_messages_at_risk(&self.messages));
+        phrases.extend(describe_messages_at_risk(&self.messages, detail));
         if names_deletions
-            && let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::Deleted)
+            && let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::Deleted, detail)
         {
             phrases.push(format!(
                 "the messages in {topics} (Kafka would finish deleting {replicas}; if that was a \
@@ -395,7 +397,7 @@ impl Loss {
         phrases
     }
 
-    fn describe_metadata(&self) -> Option<String> {
+    fn describe_metadata(&self, detail: Detail) -> Option<String> {
         let noun = match self.offsets.as_slice() {
             [] => return None,
             [(first, last)] if first == last => "offset",
@@ -405,19 +407,21 @@ impl Loss {
             if first == last { first.to_string() } else { format!("{first}-{last}") }
         });
 
-        let mut text = format!("metadata {noun} {}", join_examples(ranges));
+        let ranges = ShortForm::of_examples(&Vec::from_iter(ranges));
+        let mut text = format!("metadata {noun} {}", ranges.text(detail));
         if !self.objects.is_empty() {
-            text += &format!(": {}", describe_objects(&self.objects));
+            text += &format!(": {}", describe_objects(&self.objects, detail));
         }
         Some(text)
     }
 
     /// The count of the replicas with this fate, and the names of their topics.
-    fn describe_replicas(&self, fate: ReplicaFate) -> Option<(String, String)> {
+    fn describe_replicas(&self, fate: ReplicaFate, detail: Detail) -> Option<(String, String)> {
         let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
         let topics: BTreeSet<&str> = replicas.clone().map(|replica| &*replica.topic).collect();
         let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
-        (!topics.is_empty()).then(|| (count, join_examples(&topics)))
+        let names = ShortForm::of_examples(&Vec::from_iter(&topics));
+        (!topics.is_empty()).then(|| (count, names.text(detail)))
     }
 }
 
@@ -565,7 +569,7 @@ impl Plan {
     }
 }
 
-fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
+fn describe_messages_at_risk(all: &[MessageLoss], detail: Detail) -> Option<String> {
     let losses: Vec<_> =
         all.iter().filter(|loss| loss.is_certain && !loss.at_risk.is_empty()).collect();
     let count = losses.iter().map(|loss| loss.at_risk.count()).reduce(u64::saturating_add)?;
@@ -574,6 +578,6 @@ fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
     Some(format!(
         "up to {} in {}",
         counted(Thousands(count), "message", "messages"),
-        join_examples(each)
+        ShortForm::of_examples(&Vec::from_iter(each)).text(detail)
     ))
 }

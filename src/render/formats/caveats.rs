@@ -57,7 +57,7 @@ pub(crate) fn count_unknown_objects(state: &State) -> Option<BTreeMap<&'static s
 
 /// A sentence on the values of `--assume` that the answer has needed so far.
 pub(crate) fn describe_assumptions(state: &State) -> Option<String> {
-    state.image().log().assumed_configs().describe_used().map(|clause| to_sentence(&clause))
+    state.image().log().assumed_configs().describe_used().map(|it| to_sentence(&it.summary))
 }
 
 impl<'a> Envelope<'a> {

@@ -1,8 +1,6 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
-use super::plan::{
-    BACKUP_NOTE, asks_for_backup, first_step_rows, help_rows, loss_on_start_rows, step_rows,
-};
+use super::plan::{BACKUP_NOTE, asks_for_backup, first_step_rows, help_rows, loss_rows, step_rows};
 use super::problem::evidence_below_headline;
 use crate::answers::check::{
     Advice, AdvisedSteps, ClusterAnswer, cluster_label, describe_id_collisions, limits_of_headline,
@@ -78,6 +76,8 @@ impl Summary {
         let advice = Advice::new(assessment, detail);
         let StepRows { steps, first_step, has_backup } = lay_out_steps(assessment, &advice, detail);
 
+        let loss = assessment.loss_on_start(detail);
+
         notes.truncate(2);
         if let Some(note) = cluster.best_node().log.damage_handling_note() {
             notes.push(Row::new("Note", note).with_tone(Tone::Warning));
@@ -88,7 +88,7 @@ impl Summary {
                 Some(worst) => evidence_below_headline(worst, &diagnosis.impact_of(worst)),
                 None => Vec::new(),
             },
-            loss: loss_on_start_rows(assessment),
+            loss: loss_rows(&loss, loss.lead),
             steps,
             first_step,
             has_backup,

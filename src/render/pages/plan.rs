@@ -1,12 +1,12 @@
 //! A plan as people read it: what it loses, then its steps.
 
-use crate::answers::check::{ShownFix, shown_fixes};
+use crate::answers::check::{LossList, ShownFix, shown_fixes};
 use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{Detail, capitalize};
 use crate::diagnosis::Scope;
 use crate::plan::{
     Action, Assessment, Condition, IF_DATA_IS_LOST, Instruction, InstructionOptions,
-    SEE_LAST_RESORTS, Safety, describe_fix, with_condition,
+    SEE_LAST_RESORTS, describe_fix, with_condition,
 };
 use crate::render::{Block, Page, Row, Tone};
 use itertools::Itertools as _;
@@ -30,15 +30,15 @@ pub(crate) fn asks_for_backup(assessment: &Assessment, options: InstructionOptio
 
 /// What starting the nodes could lose, as a list of its own.
 pub(crate) fn loss_on_start_rows(assessment: &Assessment) -> Vec<Row> {
-    loss_rows(assessment, "On startup, you could lose:")
+    let list = assessment.loss_on_start(Detail::Overview);
+    loss_rows(&list, list.lead)
 }
 
 /// The list of losses below its introduction. Empty if nothing is lost.
-pub(super) fn loss_rows(assessment: &Assessment, lead: &str) -> Vec<Row> {
-    let tone =
-        if assessment.plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
+pub(super) fn loss_rows(list: &LossList, lead: &str) -> Vec<Row> {
+    let tone = if list.is_unavoidable { Tone::Error } else { Tone::Warning };
     let mut rows = Vec::new();
-    for phrase in assessment.describe_loss() {
+    for phrase in &list.items {
         if rows.is_empty() {
             rows.push(Row::prose("", lead));
         }

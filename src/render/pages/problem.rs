@@ -1,10 +1,10 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
 use super::plan::{
-    ShownStep, describe_advice, fix_note_rows, help_rows, last_resort_row, lay_out_help,
-    loss_on_start_rows, loss_rows, original_files_row,
+    ShownStep, describe_advice, fix_note_rows, help_rows, last_resort_row, lay_out_help, loss_rows,
+    original_files_row,
 };
-use crate::answers::check::{ShownFix, shown_fixes};
+use crate::answers::check::{LossList, SharedLoss, ShownFix, shown_fixes};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
@@ -14,7 +14,7 @@ use crate::base::text::{Detail, Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, Impact, Scope, describe_consequence, describe_consequences};
 use crate::log::{FileKind, METADATA_DIR};
-use crate::plan::{Assessment, Safety};
+use crate::plan::Assessment;
 use crate::render::{Block, Page, Row, Tone};
 use itertools::Itertools as _;
 use std::path::Path;
@@ -22,8 +22,6 @@ use std::path::Path;
 /// The most batches or symptoms in a verbose answer, and objects on a card. It is enough to see the
 /// pattern, and JSON has more.
 const MAX_VERBOSE_ITEMS: usize = 10;
-
-const LOSS_IF_FORCED: &str = "The cluster cannot start. By forcing it, you could lose:";
 
 /// A cause in the parts of the report's card. The texts are unescaped.
 #[derive(Default)]
@@ -105,8 +103,8 @@ impl Page {
         let mut rows = place_rows(cause);
         rows.extend(describe_consequences(&cause.problem).map(sentence_row));
         let is_loss_stated = shows_loss || impact.names_loss;
-        if shows_loss && !repeats_loss_list(assessment, cause) {
-            rows.extend(behavior_and_loss_rows(assessment, cause));
+        if let Some(list) = assessment.loss_under(index) {
+            rows.extend(behavior_and_loss_rows(cause, &list));
         } else {
             rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
             rows.extend(impact.main.map(sentence_row));
@@ -249,69 +247,13 @@ impl Page {
     }
 }
 
-impl Assessment {
-    /// The index of the cause that makes a start lose data, unless others may have a part in it.
-    pub(crate) fn only_cause_of_loss(&self) -> Option<usize> {
-        if self.plan.safety != Safety::DoNotStart || self.describe_loss().is_empty() {
-            return None;
-        }
-
-        let causes = &self.diagnosis.causes;
-        if self.loses_only_messages() {
-            let culprits = causes.iter().positions(|cause| cause.lost_messages().is_some());
-            return culprits.exactly_one().ok();
-        }
-        let only = causes.iter().position(Cause::is_error_on_disk)?;
-        self.diagnosis.is_only_cause_on_disk(&causes[only]).then_some(only)
+/// What a start would cost, where that stands under none of the causes.
+pub(crate) fn shared_loss_rows(loss: &SharedLoss) -> Vec<Row> {
+    let mut rows = Vec::from_iter(loss.clauses.iter().map(sentence_row));
+    if let Some(list) = &loss.list {
+        rows.extend(loss_rows(list, list.lead));
     }
-
-    /// What a start would cost, if this cause alone is to blame.
-    fn impact_under(&self, cause: &Cause) -> Impact {
-        if self.diagnosis.is_only_cause_on_disk(cause) {
-            return self.diagnosis.impact_of(cause);
-        }
-        Impact::default()
-    }
-
-    /// What a start would cost, as far as that does not stand under one of the `shown` causes.
-    pub(crate) fn shared_loss_rows(&self, shown: &[(usize, &Cause)], verbose: bool) -> Vec<Row> {
-        let only_cause = self.only_cause_of_loss();
-        let mut list = Vec::new();
-        if verbose || shown.iter().all(|(index, _)| Some(*index) != only_cause) {
-            list = loss_on_start_rows(self);
-        }
-        // If no start is safe, the list has all that these sentences would say about losses.
-        let lists_everything = self.plan.safety == Safety::DoNotStart && !list.is_empty();
-
-        let mut rows = Vec::new();
-        for (_, cause) in shown {
-            if self.diagnosis.is_only_cause_on_disk(cause) {
-                continue;
-            }
-            let Impact { main, further, .. } = self.diagnosis.impact_of(cause);
-            if !lists_everything {
-                rows.extend(main.into_iter().chain(further).map(sentence_row));
-            } else if main.is_some() && self.diagnosis.outcome.quorum.has_majority == Some(false) {
-                list = loss_rows(self, LOSS_IF_FORCED);
-            }
-        }
-        if verbose || !self.is_loss_stated_by(shown) {
-            rows.extend(list);
-        }
-        rows
-    }
-
-    /// Whether only messages are lost, and one of the `shown` causes has counted them all.
-    fn is_loss_stated_by(&self, shown: &[(usize, &Cause)]) -> bool {
-        let causes = &self.diagnosis.causes;
-        let counts = Vec::from_iter(causes.iter().filter_map(Cause::lost_messages));
-        let shown_counts = shown.iter().filter_map(|(_, cause)| cause.lost_messages());
-        self.loses_only_messages()
-            && self.plan.safety == Safety::DoNotStart
-            && self.diagnosis.outcome.quorum.has_majority != Some(false)
-            && shown_counts.count() == counts.len()
-            && counts.iter().filter(|count| **count > 0).count() == 1
-    }
+    rows
 }
 
 /// Whether this is a precaution that a later problem need not repeat. A start keeps all of its own
@@ -329,13 +271,8 @@ fn sentence_row(text: impl AsRef<str>) -> Row {
     Row::prose("", to_sentence(text.as_ref()))
 }
 
-/// Whether a cause and its subjects already say all that the list of losses would.
-fn repeats_loss_list(assessment: &Assessment, cause: &Cause) -> bool {
-    assessment.loses_only_messages() && cause.lost_messages().is_some()
-}
-
 /// What Kafka would do, and the list of what that would cost.
-fn behavior_and_loss_rows(assessment: &Assessment, cause: &Cause) -> Vec<Row> {
+fn behavior_and_loss_rows(cause: &Cause, list: &LossList) -> Vec<Row> {
     let problem = &cause.problem;
     let mut sentences = Vec::new();
     if problem.startup_effect == Some(StartupEffect::Truncates) && place_row(problem).is_some() {
@@ -344,12 +281,8 @@ fn behavior_and_loss_rows(assessment: &Assessment, cause: &Cause) -> Vec<Row> {
     } else {
         sentences.extend(problem.kafka_behavior.as_deref().map(to_sentence));
     }
-    if assessment.diagnosis.outcome.quorum.has_majority == Some(false) {
-        sentences.push(LOSS_IF_FORCED.to_owned());
-    } else {
-        sentences.push("You could lose:".to_owned());
-    }
-    loss_rows(assessment, &sentences.join(" "))
+    sentences.push(list.lead.to_owned());
+    loss_rows(list, &sentences.join(" "))
 }
 
 /// What Kafka would do about a cause, and the evidence. The consequences are left to the caller.

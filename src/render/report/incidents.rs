@@ -3,7 +3,7 @@
 use super::markup::{HeadingZone, MAX_ROWS, prose_to_html, table, text_to_html, truncation_note};
 use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, capitalize, counted, to_sentence};
+use crate::base::text::{Detail, Thousands, capitalize, counted, to_sentence};
 use crate::history::{
     CauseFinder, ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, total_duration,
     unwritable_periods,
@@ -101,7 +101,8 @@ pub(super) fn to_html(
         @if incidents.is_empty() { p.empty { "The log shows none in this period." } }
         @if coverage.may_miss_outages { p.intro { (to_sentence(Coverage::MAY_MISS_OUTAGES)) } }
         @let refusals = &coverage.possible_refusals;
-        @if let Some(summary) = refusals.describe(&refusals.periods) {
+        @if let Some(doubt) = refusals.to_doubt(&refusals.periods) {
+            @let summary = doubt.text(Detail::Overview);
             p.intro { (prose_to_html(&to_sentence(&summary))) }
         }
         @for (index, incident) in worst.iter().enumerate() { (incident.to_html(index == 0, coverage, zone)) }

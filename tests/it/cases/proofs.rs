@@ -727,7 +727,8 @@ fn first_lines_of_verify_answer_the_question_that_its_status_does() {
     let plain = kraftlens(["verify", arg(&node)]);
     assert_eq!(plain.status, 0);
     assert!(plain.out.contains("nothing against a start"), "{}", plain.out);
-    assert!(plain.out.contains("Not checked: whether a start is safe"), "{}", plain.out);
+    assert!(plain.out.contains("To prove it safe"), "{}", plain.out);
+    assert!(!plain.out.contains("whether a start is safe"), "{}", plain.out);
     assert!(!plain.out.contains("Cannot tell"), "{}", plain.out);
 
     let required = kraftlens(["verify", arg(&node), "--require-safe-start"]);

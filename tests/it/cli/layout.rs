@@ -407,6 +407,10 @@ fn many_files_that_are_ignored_for_one_reason_take_one_line() {
     assert_eq!(ran.out.lines().nth(1), Some(line), "{}", ran.out);
     assert!(!ran.out.contains(".txt"), "{}", ran.out);
     assert_eq!(ran.err.matches(".txt").count(), 4, "{}", ran.err);
+
+    let verbose = kraftlens(["audit", arg(temp.path()), "-v"]);
+    assert_eq!(verbose.out.matches("\nIgnored ").count(), 4, "{}", verbose.out);
+    assert_eq!(verbose.err, "");
 }
 
 #[test]

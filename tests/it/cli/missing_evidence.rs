@@ -68,7 +68,8 @@ fn part_of_a_cluster_is_not_safe_and_has_no_problem() {
     assert_eq!(status(&controllers), 0);
 
     let page = kraftlens(["verify", arg(&one), arg(&two), arg(&three)]);
-    assert!(page.out.contains("Not checked: whether a start is safe"), "{}", page.out);
+    assert!(page.out.contains("To prove it safe, also pass"), "{}", page.out);
+    assert!(!page.out.contains("whether a start is safe"), "{}", page.out);
     assert_eq!(gate(&[arg(&one), arg(&two), arg(&three)]), 2);
     assert_eq!(gate(&[arg(&dir)]), 1);
 }

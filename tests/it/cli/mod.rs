@@ -17,6 +17,7 @@ mod json_schemas;
 mod layout;
 mod limits;
 mod missing_evidence;
+mod page_doubts;
 mod sample_directories;
 mod samples;
 pub(crate) mod secrets;

@@ -109,7 +109,7 @@ fn arguments_and_context_do_not_import_the_commands() {
 
 /// What builds or places a doubt, picks a headline or a step, or decides a conclusion. Passing one
 /// on is fine.
-const JUDGMENTS: [&str; 11] = [
+const JUDGMENTS: [&str; 14] = [
     r"\b(Caveat|NotChecked)(::\w+| \{)",
     r"\bCaveatCode::\w+,",
     r"\.(add_doubt|with_doubts|with_headline)\(|\.add_caveat\([^&]",
@@ -120,7 +120,10 @@ const JUDGMENTS: [&str; 11] = [
     r#""Not checked: |"(The cluster state is|This answer may be) incomplete"#,
     r"\b(describe_first_steps|describe_next_step|count_by_severity)\(",
     r"\b(UpgradeStep|VariantVerdict|RangeSource)\b",
-    r"\bDoubts(::| \{)|\.status\(\) == AnswerStatus::",
+    r"\bDoubts(::(new|default)| \{)|\.status\(\) == AnswerStatus::",
+    r"\bimpl (Assessment|Diagnosis|Plan|Cause)\b",
+    r"\bSafety::|\bhas_majority\b|\.(loses_only_messages|lost_messages|describe_loss)\(",
+    r#""(ignored|not read:|not shown:|not packed:|not compared:|The baseline accepts) "#,
 ];
 
 #[test]
@@ -139,6 +142,9 @@ fn only_answers_add_doubts_and_pick_headlines() {
         "let next_step = assessment.describe_first_steps();",
         "fn step_rows(steps: &[UpgradeStep]) -> Vec<Row> {",
         "if step.answer.status() == AnswerStatus::Clear {",
+        "impl Assessment {",
+        "if assessment.plan.safety == Safety::DoNotStart {",
+        "console.note(&format!(\"ignored {error}\"))",
     ] {
         assert!(judges.is_match(line), "{line}");
     }
@@ -158,6 +164,24 @@ fn only_answers_add_doubts_and_pick_headlines() {
         }
     }
     assert!(broken.is_empty(), "move these into src/answers:\n{}", broken.join("\n"));
+}
+
+#[test]
+fn only_answers_word_the_notes_that_a_command_queues() {
+    let own_words = regex::Regex::new(
+        r#"\b(queue_notes?|push_unique)\([^;]*?(format!|"[a-z]+ )|\blet (mut )?note =\s+(format!|")"#,
+    )
+    .unwrap();
+    assert!(own_words.is_match("ctx.queue_note(format!(\n\"both states are of {}\""));
+    assert!(own_words.is_match("let note = \"reading the current directory\";"));
+    assert!(!own_words.is_match("ctx.queue_note(notes::no_match(\"changes\"));"));
+
+    let mut files = walk(&project().join("src/cli"));
+    files.retain(|path| {
+        let text = read_without_tests(path);
+        (text.contains("queue_note") || text.contains("push_unique")) && own_words.is_match(&text)
+    });
+    assert!(files.is_empty(), "move the wording into src/answers: {files:?}");
 }
 
 /// Unit tests stand at the end of their file.

@@ -39,7 +39,7 @@ impl<'a> Advice<'a> {
     pub(crate) fn new(assessment: &'a Assessment, detail: Detail) -> Self {
         let Assessment { diagnosis, plan, .. } = assessment;
         if diagnosis.worst_severity().is_none() {
-            let line = describe_what_happens_next(assessment);
+            let line = describe_what_happens_next(assessment, detail);
             return Self { line, steps: AdvisedSteps::None };
         }
         if plan.has_only_advice_steps() {
@@ -101,12 +101,12 @@ pub(crate) fn shown_fixes(
 }
 
 /// What happens next in a cluster without problems.
-fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
+fn describe_what_happens_next(assessment: &Assessment, detail: Detail) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if diagnosis.broken_by.is_some() {
         return None;
     }
-    if let Some(precaution) = diagnosis.describe_precaution() {
+    if let Some(precaution) = diagnosis.describe_precaution_in(detail) {
         return Some(precaution);
     }
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {

@@ -3,6 +3,7 @@
 //! `info`, the report and the browser begin with this, and it is the `headline` of the JSON.
 
 pub(super) mod advice;
+pub(super) mod loss;
 
 use super::cluster_names::cluster_label;
 use crate::answers::doubts::Doubts;

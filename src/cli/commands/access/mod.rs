@@ -126,17 +126,13 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
         review.add_dead_node(caveat);
     }
     review.add_contradictions(doubts.contradictions);
-    if args.format == AccessFormat::Text {
-        review.caveats.extend(ctx.notes.caveats());
-    }
+    review.caveats.extend(ctx.input_caveats(paths, input));
     let answer = review.answer(&state).with_strictness(ctx.flags.strict);
 
     ctx.warnings.warn_if_damaged(&state);
     ctx.warn_of_contradictions(&review.contradictions);
     if args.format != AccessFormat::Text {
         ctx.print_queued_warnings(console);
-        // A saved answer is read without these notes.
-        review.caveats.extend(ctx.input_caveats(paths, input));
     }
     let damage = Damage::of_state(&state);
     let header = json::DocumentHeader::new(&review, &history, &state, &damage);
@@ -157,9 +153,8 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
     }
     console.out.flush()?;
     if matches!(args.format, AccessFormat::Jsonl | AccessFormat::Csv) {
-        for remark in remarks(&review) {
-            ctx.queue_note(remark);
-        }
+        ctx.queue_notes(review.gaps.iter().map(Gap::to_string));
+        ctx.note_caveats(&review.caveats);
     }
     Ok(answer)
 }
@@ -202,9 +197,4 @@ fn caveats_of<'a>(review: &'a AccessReview<'_>, damage: &'a [Damage]) -> Caveats
         damage,
         others: &review.caveats,
     }
-}
-
-fn remarks(review: &AccessReview<'_>) -> Vec<String> {
-    let gaps = review.gaps.iter().map(Gap::to_string);
-    gaps.chain(review.caveats.iter().map(|it| it.summary.clone())).collect()
 }

@@ -1,6 +1,7 @@
 //! The arguments of `info`, `audit` and `verify`.
 
 use super::CheckReport;
+use crate::answers::doubts::notes;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::base::text::{parse_time, reject_utf16};
@@ -260,9 +261,7 @@ impl AuditArgs {
 
         let (log, skipped) =
             explain::read_server_logs(&self.server_log, ctx.flags.secrets_mode(), Purpose::Audit)?;
-        for error in skipped {
-            ctx.queue_note(format!("ignored {error}"));
-        }
+        ctx.queue_notes(skipped.iter().map(notes::ignored));
         Ok(Some(log))
     }
 }

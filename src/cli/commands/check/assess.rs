@@ -1,6 +1,7 @@
 //! Reads and assesses the clusters in some paths.
 
-use crate::answers::input::AssessedClusters;
+use crate::answers::doubts::notes;
+use crate::answers::input::{AssessedClusters, of_unused_configs};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::cli::context::{Context, InputRequest};
@@ -12,7 +13,7 @@ use crate::evidence::{Cluster, Evidence};
 use crate::history::{ContradictionKind, Gap};
 use crate::log::{BaseSnapshot, Log, ReadDepth};
 use crate::plan::{Assessment, assess, assess_until_confirmed, find_newest_cluster};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Judges all paths together.
@@ -67,33 +68,27 @@ fn assess_paths_once(
     input: &InputRequest,
     ctx: &Context,
 ) -> Result<AssessedClusters, Failure> {
+    let evidence = collect_evidence(paths, options, input, ctx)?;
+    let unused_configs = of_unused_configs(&evidence, true);
     let Evidence {
         clusters,
         cluster_id_collisions,
         mut read_errors,
         non_kafka_path_errors,
         server_logs,
-        config_notes,
-    } = collect_evidence(paths, options, input, ctx)?;
+        ..
+    } = evidence;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
     check_for_running_data_disk(&clusters)?;
-    non_kafka_path_errors.iter().for_each(|error| ctx.queue_note(format!("ignored {error}")));
-    ctx.note_configs(&config_notes);
+    ctx.queue_notes(non_kafka_path_errors.iter().map(notes::ignored));
+    ctx.queue_remarks(unused_configs);
     for node in clusters.iter().flat_map(|cluster| &cluster.nodes) {
         ctx.opener(input).note_unused_files(&node.log);
     }
-    let dirs =
-        clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
-    let is_given =
-        |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
-    for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-        ctx.queue_note(format!(
-            "the metadata of this node is in {}, which was read too",
-            dir.path.display()
-        ));
-    }
+    ctx.queue_notes(clusters.iter().flat_map(|it| notes::of_metadata_elsewhere(it, paths)));
+
     let progress = TerminalProgress::new("checking", &ctx.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
     let mut clusters: Vec<Assessment> =

@@ -22,7 +22,7 @@ use crate::base::answer::{Answer, Doubt};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Problem, Severity};
-use crate::base::text::Escaped;
+use crate::base::text::{Detail, Escaped};
 use crate::cli::args::config_files;
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::fail_on::FailOn;
@@ -131,6 +131,7 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn check(&self) -> Check<'_> {
+        let is_page = self.check_args.format == CheckFormat::Text;
         Check {
             command: self.command,
             filter: &self.filter,
@@ -139,6 +140,7 @@ impl<'a> CheckRequest<'a> {
             is_strict: self.is_strict,
             selects_by_symptom: true,
             is_verbose: self.check_args.verbose,
+            detail: Detail::from_verbose(self.check_args.verbose || !is_page),
         }
     }
 

@@ -2,20 +2,16 @@
 
 use super::{CheckCommand, CheckReport};
 use crate::answers::check::{ClusterAnswer, cluster_label};
-use crate::answers::doubts::Doubts;
-use crate::base::problem::{ConsequenceKind, Problem, Severity};
-use crate::base::text::{Detail, Thousands, counted};
+use crate::base::problem::{ConsequenceKind, Problem};
+use crate::base::text::Detail;
 use crate::cli::context::Context;
-use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, Diagnosis};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::render::pages::info::SummaryFrame;
+use crate::render::pages::problem::shared_loss_rows;
 use crate::render::pages::verify::verified_rows;
 use crate::render::{self, Page, Row, Tone};
 use std::path::Path;
-
-/// How many causes are shown without `-v`.
-const MAX_SHOWN_CAUSES: usize = 10;
 
 pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
     let mut page = Page::default();
@@ -43,9 +39,12 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
         );
     }
     page.add_headline(&report.judged.about_paths);
-    if let Some(audit) = &report.config_files {
-        let doubts = &report.judged.doubts_about_files;
-        add_config_files(audit, doubts, report.request.check_args.verbose, &mut page);
+    let is_verbose = report.request.check_args.verbose;
+    let doubts = &report.judged.doubts_about_files;
+    page.add_doubts(doubts.first_lines(Detail::from_verbose(is_verbose)));
+    for problem in report.config_file_problems() {
+        page.blank_line();
+        page.add_lone_problem(problem, is_verbose);
     }
     super::receipt::add_divider(&report.findings(), &mut page);
     for (assessment, answer) in report.answers_by_cluster() {
@@ -65,6 +64,7 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
         page.append(of_cluster);
     }
     add_receipts(report, &mut page);
+    page.add_closing_doubts(doubts.last_lines(Detail::from_verbose(is_verbose)));
     page
 }
 
@@ -84,16 +84,6 @@ fn add_pending_warnings(report: &CheckReport<'_>, ctx: &Context, page: &mut Page
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);
     }
-}
-
-fn add_config_files(audit: &ConfigFilesAudit, doubts: &Doubts, is_verbose: bool, page: &mut Page) {
-    let detail = Detail::from_verbose(is_verbose);
-    page.add_doubts(doubts.first_lines(detail));
-    for problem in &audit.problems {
-        page.blank_line();
-        page.add_lone_problem(problem, is_verbose);
-    }
-    page.add_closing_doubts(doubts.last_lines(detail));
 }
 
 /// Only the paths, since standard error has the reasons and the advice.
@@ -159,13 +149,8 @@ fn add_check_page(
     page.add_headline(&answer.opening);
     page.add_doubts(answer.doubts.first_lines(Detail::from_verbose(verbose)));
 
-    let shown = if verbose {
-        [problems.as_slice(), &answer.notes].concat()
-    } else {
-        problems.iter().copied().take(MAX_SHOWN_CAUSES).collect()
-    };
-    let shown = Vec::from_iter(shown.into_iter().map(|index| (index, &causes[index])));
-    for &(index, cause) in &shown {
+    for &index in &answer.shown {
+        let cause = &causes[index];
         page.blank_line();
         if verbose {
             page.add_verbose_cause(assessment, index)
@@ -180,9 +165,9 @@ fn add_check_page(
 
     let disproved = assessment.diagnosis.disproved.iter();
     page.paragraph(disproved.map(|it| Row::note(&it.describe(&assessment.cluster))).collect());
-    page.paragraph(assessment.shared_loss_rows(&shown, verbose));
+    page.paragraph(shared_loss_rows(&answer.shared_loss));
 
-    let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
+    let is_shown = |index| answer.shown.contains(&index);
     let options = InstructionOptions::with_shell_lines(&is_shown, verbose);
     if answer.has_steps && !assessment.plan.has_only_advice_steps() {
         page.blank_line();
@@ -215,42 +200,11 @@ fn add_footer(
     answer: &ClusterAnswer,
     page: &mut Page,
 ) {
-    let ClusterAnswer { problems, notes, doubts, copy_to_keep, .. } = answer;
+    let ClusterAnswer { problems, doubts, copy_to_keep, omissions, .. } = answer;
     let causes = &assessment.diagnosis.causes;
-
-    let mut more = Vec::new();
-    if problems.len() > MAX_SHOWN_CAUSES {
-        more.push(counted(problems.len() - MAX_SHOWN_CAUSES, "more problem", "more problems"));
-    }
-    if !notes.is_empty() {
-        more.push(counted(notes.len(), "more note", "more notes"));
-    }
-
-    let detail = Detail::from_verbose(report.request.check_args.verbose);
-    let mut doubts = doubts.last_lines(detail);
+    let mut doubts = doubts.last_lines(Detail::from_verbose(report.request.check_args.verbose));
     let mut left_out = Vec::from_iter(doubts.not_checked.take());
-    if !more.is_empty() && !report.request.check_args.verbose {
-        left_out.push(format!("Use -v to see {}.", more.join(" and ")));
-    }
-    if let accepted @ 1.. = answer.accepted_count {
-        let cases = counted(Thousands(accepted), "known case", "known cases");
-        left_out.push(format!(
-            "The baseline accepts {cases}, counting each object that a problem affects."
-        ));
-    }
-
-    if !problems.is_empty() && assessment.cluster.best_node().log.cutoff_offset().is_some() {
-        left_out.push("For the next steps, run this without --at.".to_owned());
-    }
-
-    let has_note = problems.iter().any(|index| !causes[*index].needs_action());
-    let request = report.request;
-    if has_note
-        && !request.filter.only_codes.is_empty()
-        && !request.fail_on.includes(Severity::Info)
-    {
-        left_out.push("To exit with 1 for a note, add --fail-on info.".to_owned());
-    }
+    left_out.extend_from_slice(omissions);
 
     if copy_to_keep.is_some() || !doubts.is_empty() || !left_out.is_empty() || !problems.is_empty()
     {

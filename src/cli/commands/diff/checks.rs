@@ -1,6 +1,7 @@
 //! Refuses a selection that could never find anything, and warns of a pattern that matches nothing.
 
 use super::{DiffArgs, DiffInputs};
+use crate::answers::doubts::notes::of_unmatched_pattern;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, SelectionTerm};
@@ -51,8 +52,7 @@ pub(super) fn describe_unmatched_patterns(
         }
 
         let may_lack_objects = inputs.is_damaged() || inputs.has_unknown_past();
-        let nothing = if may_lack_objects { "nothing that is known" } else { "nothing" };
-        notes.push(format!("'{text}' matches {nothing} in either state; check its spelling"));
+        notes.push(of_unmatched_pattern(text, may_lack_objects));
     }
     notes
 }

@@ -90,9 +90,7 @@ pub(super) fn run(run: &Run<'_>, plan: &PlanFile, console: &mut Console<'_>) -> 
         .map_err(|error| describe_error(&plan.path, error))?;
     let answer = question.answer_to_plan(&report);
     ctx.note_caveats(answer.verdict.caveats());
-    for note in question.describe_damage(&Totals::default()) {
-        ctx.queue_note(note);
-    }
+    ctx.queue_notes(question.describe_damage(&Totals::default()));
 
     if !ctx.flags.quiet {
         let caveats = [answer.verdict.caveats(), &inputs.input_caveats()].concat();
@@ -114,7 +112,7 @@ impl Output<'_> {
         let reveal = ctx.flags.reveal;
         let format = match args.format {
             DiffFormat::Text | DiffFormat::Commands => {
-                return console.show(&self.page(run));
+                return ctx.show_answer(&self.page(run), console);
             }
             DiffFormat::Markdown => return self.write_markdown(run, console.out),
             DiffFormat::Json => RowFormat::Json,
@@ -137,7 +135,9 @@ impl Output<'_> {
     fn page(&self, run: &Run<'_>) -> Page {
         let lists_all = run.args.verbose > 0;
         let mut page = Page::default();
+        let [premises, closing_doubts] = run.doubts(self.answer.is_pass());
         run.add_first_lines(&self.answer.verdict, &mut page);
+        page.add_doubts(premises);
 
         let mut rows = Vec::new();
         for (kind, group) in &self.report.deviations.iter().chunk_by(|it| it.kind) {
@@ -157,6 +157,7 @@ impl Output<'_> {
             page.blank_line();
             page.line(scope, Tone::Dim);
         }
+        page.add_closing_doubts(closing_doubts);
         page
     }
 

@@ -4,6 +4,7 @@ use super::change_file::Script;
 use super::{DiffArgs, DiffFormat};
 use crate::answers::diff::Preview;
 use crate::answers::diff::Sources;
+use crate::answers::doubts::notes;
 use crate::answers::input::{InputDoubts, InputRemark};
 use crate::base::caveat::Caveat;
 use crate::base::error::ErrorKind;
@@ -225,11 +226,7 @@ impl DiffArgs {
         if !self.needs_snapshot(first, second, &ctx.with_own_queues()).unwrap_or(false) {
             return Vec::new();
         }
-        ctx.queue_note(format!(
-            "both states are of {}; {} is read as an older snapshot of it",
-            first.display(),
-            second.display()
-        ));
+        ctx.queue_note(notes::of_older_snapshot(first, second));
         vec![first.clone(), second.clone()]
     }
 

@@ -11,9 +11,11 @@ mod script;
 mod text;
 
 use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate, Shown};
+use crate::answers::doubts::{DoubtLines, Doubts};
 use crate::base::answer::Answer;
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Defects, Severity};
+use crate::base::text::Detail;
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::query::{QueryArgs, describe_columns};
 use crate::cli::args::selection::SelectionArgs;
@@ -194,9 +196,7 @@ pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> 
     ctx.warn_of_contradictions(&inputs.doubts.contradictions);
     checks::check_gate(args, &inputs)?;
     if !ctx.flags.quiet {
-        for note in checks::describe_unmatched_patterns(&terms, &selection, &inputs) {
-            ctx.queue_note(note);
-        }
+        ctx.queue_notes(checks::describe_unmatched_patterns(&terms, &selection, &inputs));
     }
 
     let mut conditions = Conditions::new(&query.filters, ctx.flags.reveal);
@@ -333,6 +333,14 @@ impl Run<'_> {
         page.add_headline(verdict.with_strictness(flags.strict).headline());
     }
 
+    /// The first and the last lines of a page on the unused files, and on `--assume`.
+    fn doubts(&self, is_pass: bool) -> [DoubtLines; 2] {
+        let log = self.inputs.after.state.image().log();
+        let doubts = Doubts::of_inputs(&self.inputs.input_caveats(), log, is_pass);
+        let detail = Detail::from_verbose(self.args.verbose > 0);
+        [doubts.first_lines(detail), doubts.last_lines(detail)]
+    }
+
     /// Shows the folded rows, or else a row for each change.
     fn for_each_row(
         &self,
@@ -389,9 +397,7 @@ impl Run<'_> {
     /// Puts on stderr what the output does not say.
     fn add_notes(&self, answer: &DiffAnswer, shown: Shown) {
         let Self { args, inputs, ctx, .. } = self;
-        for note in self.question.list_notes(answer, shown) {
-            ctx.queue_note(note);
-        }
+        ctx.queue_notes(self.question.list_notes(answer, shown));
 
         let accepts = |terms: &str| {
             let mut approved = DiffArgs::clone(args);

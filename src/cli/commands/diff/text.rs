@@ -27,13 +27,15 @@ pub(super) fn print(
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     let mut head = Page::default();
+    let [premises, closing_doubts] = run.doubts(answer.is_pass());
     run.add_first_lines(&answer.verdict, &mut head);
+    head.add_doubts(premises);
     if summary.is_none() && answer.has_rows() {
         head.line(format!("--- {}", run.inputs.before), Tone::Heading);
         head.line(format!("+++ {}", run.inputs.after), Tone::Heading);
     }
-    console.show(&head)?;
-    // Nobody reads on after a pass, so the notes on what was not read cannot wait.
+    run.ctx.show_answer(&head, console)?;
+    // Nobody reads on after a pass, so the note on a pattern that matches nothing cannot wait.
     if answer.is_pass() {
         console.out.flush()?;
         run.ctx.print_queued_messages(console);
@@ -47,11 +49,12 @@ pub(super) fn print(
     let table = ChangeTable::new(run, summary, console.terminal_width());
     run.for_each_row(summary, &mut |row| table.print_row(row, console))?;
 
-    let scope = scope(run, answer, summary);
+    let mut scope = scope(run, answer, summary);
+    scope.add_doubts(closing_doubts);
     if is_spaced && scope != Page::default() {
         writeln!(console.out)?;
     }
-    console.show(&scope)
+    run.ctx.show_answer(&scope, console)
 }
 
 /// Prints rows in three columns: the risk, the object, and what happened. The risk comes first,

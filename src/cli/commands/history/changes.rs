@@ -2,6 +2,7 @@
 
 use super::cluster::check_names;
 use super::{HistoryArgs, table};
+use crate::answers::doubts::notes;
 use crate::answers::history::{HistoryQuestion, explain_lack_of_records};
 use crate::base::answer::Answer;
 use crate::cli::context::{Context, InputRequest};
@@ -63,7 +64,7 @@ pub(super) fn run(
     };
     table::finish(args, writer, findings.may_lack_rows, (&state, caveats), ctx, console)?;
     if others.is_empty() && findings.matches.certain == 0 {
-        ctx.queue_note("no changes match".to_owned());
+        ctx.queue_note(notes::no_match("changes"));
     }
     ctx.note_caveats(&others);
 

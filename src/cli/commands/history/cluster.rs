@@ -2,12 +2,14 @@
 
 use super::rows::{DocumentFooter, INTERVAL_CAVEAT_COLUMNS, begin_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown, table};
+use crate::answers::doubts::Doubts;
+use crate::answers::doubts::notes;
 use crate::answers::history::{
     Findings, HistoryListing, HistoryQuestion, explain_lack_of_records, find_unapplied_records,
 };
 use crate::base::answer::Conclusion;
-use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{DAY_MS, HumanTime, Thousands, wall_clock};
+use crate::base::caveat::Caveat;
+use crate::base::text::{DAY_MS, Detail, HumanTime, Thousands, wall_clock};
 use crate::cli::args::object_name::absence_error;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure};
@@ -24,7 +26,7 @@ use crate::image::{Image, LiveUpdate, ReplayPass, State};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::nodes::format_since;
 use crate::model::{Kind, Selector};
-use crate::query::table::{MatchCounts, Query};
+use crate::query::table::Query;
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
@@ -78,7 +80,8 @@ pub(super) fn run(
         Vec::from_iter(explain_lack_of_records(&history.coverage, has_replayed, bounds));
     let has_records = others.is_empty();
     others.extend(check_names(args, &state, bounds, ctx)?);
-    others.extend(ctx.input_caveats(paths, input));
+    let of_inputs = ctx.input_caveats(paths, input);
+    others.extend_from_slice(&of_inputs);
     if !args.bounds.ends_in_past() {
         others.extend(ctx.find_dead_node(&args.path, &log, args.fail_on_match, input));
     }
@@ -102,16 +105,18 @@ pub(super) fn run(
     } else {
         (Rows::None, Findings::default())
     };
+    let listing = HistoryListing {
+        selection: &options.selection,
+        is_of_intervals: args.intervals,
+        adds_intervals: args.format == HistoryFormat::Json,
+        is_document: matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown),
+        includes_kind: &|name| args.kinds.includes(name),
+        selects_kinds: !args.kinds.is_empty(),
+        leaves_out_offline_time: args.kinds.leaves_out_offline_time(),
+    };
     if is_query {
         others.extend(findings.caveats);
     } else {
-        let listing = HistoryListing {
-            selection: &options.selection,
-            is_of_intervals: args.intervals,
-            adds_intervals: args.format == HistoryFormat::Json,
-            is_document: matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown),
-            includes_kind: &|name| args.kinds.includes(name),
-        };
         others.extend(question.find_caveats(&history, &listing));
     }
 
@@ -135,23 +140,18 @@ pub(super) fn run(
             table::finish(args, writer, findings.may_lack_rows, (&state, caveats), ctx, console)?;
         }
         _ if args.format == HistoryFormat::Markdown => report.print_markdown(console)?,
-        _ => report.print_text(state_at_start, console)?,
+        _ => {
+            let mut page = report.page(state_at_start, console.is_terminal);
+            // It has no headline for any doubt to follow.
+            let doubts = Doubts::of_inputs(&of_inputs, &log, false);
+            page.add_closing_doubts(doubts.last_lines(Detail::from_verbose(args.verbose)));
+            ctx.show_answer(&page, console)?;
+        }
     }
 
-    let may_lack_refusals = others.iter().any(|it| it.code == CaveatCode::UnknownConfigs);
-    if args.intervals && may_lack_refusals {
-        if args.kinds.leaves_out_offline_time() {
-            ctx.queue_note("time spent offline is not included, so add --only offline".to_owned());
-        }
-    } else if has_records && caveats.damage.is_empty() {
-        if !args.query.is_used() {
-            if let Some(note) = explain_empty_answer(args, &history, bounds) {
-                ctx.queue_note(note.to_owned());
-            }
-        } else if findings.matches == MatchCounts::default() {
-            ctx.queue_note(format!("no {} match", query.schema.plural()));
-        }
-    }
+    let matches = args.query.is_used().then_some(findings.matches);
+    let is_complete = has_records && caveats.damage.is_empty();
+    ctx.queue_notes(question.explain_rows(&history, &listing, matches, &others, is_complete));
     ctx.note_caveats(&others);
 
     let defects = ctx.defects_with_newest_snapshot(&log, &state, input)?;
@@ -189,7 +189,7 @@ impl Report<'_> {
         Some(self.args.kinds.describe_total(self.total?, self.options.bounds))
     }
 
-    fn print_text(&self, state_at_start: Vec<Row>, console: &mut Console<'_>) -> io::Result<()> {
+    fn page(&self, state_at_start: Vec<Row>, is_for_terminal: bool) -> Page {
         let Self { args, options, history, caveats, .. } = *self;
         let log = self.state.image().log();
         let bounds = options.bounds;
@@ -207,7 +207,7 @@ impl Report<'_> {
         } else {
             let asks_for_some =
                 options.selection.wanted_terms().next().is_some() || !args.kinds.only.is_empty();
-            let folding = if !console.is_terminal || args.verbose {
+            let folding = if !is_for_terminal || args.verbose {
                 Folding::Nothing
             } else if asks_for_some {
                 Folding::UncertainRemovals
@@ -224,7 +224,7 @@ impl Report<'_> {
             page.blank_line();
             page.line(sentence, Tone::Dim);
         }
-        console.show(&page)
+        page
     }
 
     fn print_markdown(&self, console: &mut Console<'_>) -> io::Result<()> {
@@ -304,33 +304,6 @@ fn is_listed(args: &HistoryArgs, interval: &Interval) -> bool {
         && (args.verbose || !interval.is_broker_up() || !args.kinds.only.is_empty())
 }
 
-fn explain_empty_answer(
-    args: &HistoryArgs,
-    history: &ClusterHistory,
-    bounds: HistoryBounds,
-) -> Option<&'static str> {
-    if args.intervals {
-        let note = if args.kinds.leaves_out_offline_time() {
-            "no outages match; time spent offline is not included, so add --only offline"
-        } else {
-            "no outages match; without --intervals, events are listed"
-        };
-        let mut kinds = history.intervals.iter().map(Interval::kind_name);
-        (!kinds.any(|kind| args.kinds.includes(kind))).then_some(note)
-    } else if !args.kinds.is_empty() {
-        let named = events_named(&history.events, &|kind| args.kinds.includes(kind));
-        named.is_empty().then_some("no events match")
-    } else if !history.events.is_empty() {
-        None
-    } else if history.problems_at_start(bounds).is_empty() {
-        Some("no events; `kraftlens records` lists every record")
-    } else {
-        Some(
-            "the problems of this period began before it; --intervals lists them with their causes",
-        )
-    }
-}
-
 fn add_state_at_start(rows: Vec<Row>, log: &Log, page: &mut Page) {
     let doubt = if log.rewound_logs().is_empty() { "" } else { ", as far as it is known" };
     page.blank_line();
@@ -393,7 +366,9 @@ fn check_object(
             Presence::NeverMentioned(_) if !state.has_unaccepted_damage() => {
                 return Err(absence_error(&resolved, log));
             }
-            Presence::NeverMentioned(_) | Presence::Unknown(_) => ctx.note_absence(&resolved, log),
+            Presence::NeverMentioned(_) | Presence::Unknown(_) => {
+                ctx.queue_note(notes::of_absence(&resolved, log))
+            }
             _ => {}
         }
     }

@@ -1,11 +1,12 @@
 //! `list`: tables for people and scripts.
 
 use super::check::premises::read_stop_verdicts;
+use crate::answers::doubts::notes;
 use crate::answers::table::{
     TableQuestion, asked_codes, may_lack_rows, select_rows, with_limits_of_input,
 };
 use crate::base::answer::{Answer, Conclusion};
-use crate::base::text::{Escaped, counted, join_and, join_with_noun, similar_names};
+use crate::base::text::{Escaped, join_and, similar_names};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
 use crate::cli::args::object_name::absence_error;
@@ -15,12 +16,9 @@ use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{Gap, ObjectName, Presence};
 use crate::image::{Needs, State};
-use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, Origin, ReadDepth, ServerProperties};
-use crate::model::known::KnownImage;
 use crate::model::{
     Column, DerivedState, Field, FieldType, Kind, Selector, Value, state_with_elections,
-    suggest_names,
 };
 use crate::query::table::{
     Filter, Grouping, Query, RowIndex, Schema, Table, Totals, distinct_values, sort, tally,
@@ -199,7 +197,7 @@ fn list_table(
     match kind {
         Kind::Acl => hints.extend(acl_hint(&table, name, row_count, args)),
         Kind::Broker if row_count > 0 && args.format == RowFormat::Text => {
-            hints.extend(cordon_note(&state))
+            hints.extend(notes::of_cordoned_dirs(&state))
         }
         _ => {}
     }
@@ -266,17 +264,6 @@ fn acl_hint(
     }
 }
 
-fn cordon_note(state: &State) -> Option<String> {
-    let view = KnownImage::new(state.image());
-    let mut ids = view.possible_broker_ids();
-    ids.retain(|id| view.has_cordoned_dirs(*id) == Ok(true));
-    if ids.is_empty() {
-        return None;
-    }
-    let brokers = join_with_noun("broker", &ids);
-    Some(format!("log directories are cordoned on {brokers}, and get no new replicas"))
-}
-
 /// Lists the configs of `server.properties` files that come without any metadata.
 fn list_config_files(
     files: &[ServerProperties],
@@ -297,7 +284,7 @@ fn list_config_files(
     let table = Table::for_listing(derived, kind, ctx.flags.reveal, &request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     if rows.is_empty() && request.filters.is_empty() {
-        ctx.queue_note(format!("no {} in these files", kind.plural()));
+        ctx.queue_note(notes::none_in_files(kind.plural()));
     }
 
     let answer = request.question(name, args).answer(&table, &rows);
@@ -317,16 +304,11 @@ fn explain_empty_table(
     request: &ListRequest,
     ctx: &Context,
 ) -> Result<Option<String>, Failure> {
-    let kind = table.kind;
     let image = table.state().image();
     let unfiltered = select_rows(table, &name.selector, &[]);
     if !unfiltered.is_empty() {
-        let checked = counted(unfiltered.len(), "row", "rows");
-        let mut note = format!("no {} match --where ({checked} checked)", kind.plural());
-        if let Some(condition) = similar_condition(table, &unfiltered, &request.filters) {
-            note += &format!("; did you mean {condition}?");
-        }
-        return Ok(Some(note));
+        let similar = similar_condition(table, &unfiltered, &request.filters);
+        return Ok(Some(notes::no_matching_row(table.kind, unfiltered.len(), similar)));
     }
 
     if name.selector.names_topic_or_node() {
@@ -338,27 +320,11 @@ fn explain_empty_table(
         if resolved.is_mistake() {
             return Err(absence_error(&resolved, image.log()));
         }
-        ctx.note_absence(&resolved, image.log());
+        ctx.queue_note(notes::of_absence(&resolved, image.log()));
         return Ok(None);
     }
 
-    let scope = if image.is_incomplete() { "the records that were read" } else { "this state" };
-    if table.rows().is_empty() {
-        return Ok(match kind {
-            Kind::Replica => None,
-            Kind::Problem => Some("no problems found".to_owned()),
-            _ => Some(format!("no {} in {scope}", kind.plural())),
-        });
-    }
-
-    let mut note = format!("nothing in {scope} matches '{}'", name.text);
-    if let Selector::AclsForResource(AclResourceType::USER, user) = &name.selector {
-        let condition = format!("principal = User:{}", &**user);
-        note += &format!("; for the ACLs of a user, list acls with --where '{condition}'");
-    } else if let Some(hint) = suggest_names(&name.selector, image, &[]) {
-        note += &format!("; {hint}");
-    }
-    Ok(Some(note))
+    Ok(notes::of_empty_table(table, name))
 }
 
 /// A test for a name that one of `rows` has, in place of a similar name that none has.

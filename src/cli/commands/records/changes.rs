@@ -1,6 +1,7 @@
 //! `--changes`: what each record did to an object, field by field.
 
 use super::{RecordsArgs, RecordsFormat};
+use crate::answers::doubts::notes;
 use crate::answers::records::answer_about_changes;
 use crate::base::answer::Answer;
 use crate::base::ids::{Offset, Timestamp};
@@ -39,7 +40,7 @@ pub(super) fn run(
         }
     }
     if let Some(former) = log.former() {
-        ctx.queue_note(format!("{}; `kraftlens history` has the earlier events", former.reset));
+        ctx.queue_note(notes::of_events_before(&former.reset));
     }
     ctx.print_queued_messages(console);
 

@@ -5,9 +5,10 @@ mod follow;
 pub(super) mod growth;
 
 use crate::answers;
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::doubts::notes;
+use crate::base::answer::Answer;
 use crate::base::ids::Offset;
-use crate::base::text::{Escaped, join_examples};
+use crate::base::text::Escaped;
 use crate::cli::args::at_flag::{
     MomentSpec, check_from_not_after_to, parse_moment, parse_start, resolve_period,
 };
@@ -166,7 +167,7 @@ pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) 
     if args.verbose {
         print_sources(&log, files, console)?;
     } else {
-        print_ignored_segments(&log, console)?;
+        notes::of_ignored_segments(&log).map_or(Ok(()), |note| console.note(&note))?;
     }
 
     let mut transactions = Transactions::default();
@@ -259,23 +260,19 @@ fn check_name(
     let needs_topic_name =
         name.selector.can_match(Kind::Partition) && !name.selector.names_topic_by_id();
     match resolved.presence {
-        Presence::NeverMentioned(_) => ctx.note_absence(&resolved, log),
-        Presence::Unknown(_) if needs_topic_name => ctx.note_absence(&resolved, log),
+        Presence::NeverMentioned(_) => ctx.queue_note(notes::of_absence(&resolved, log)),
+        Presence::Unknown(_) if needs_topic_name => {
+            ctx.queue_note(notes::of_absence(&resolved, log))
+        }
         _ => {}
     }
     Ok(())
 }
 
 fn note_missing_records(summary: &WalkSummary, answer: &Answer, log: &Log, ctx: &Context) {
-    ctx.note_unknown_removals(summary.unknown_removal_count);
+    ctx.queue_notes(notes::of_unknown_removals(summary.unknown_removal_count));
     if summary.shown_count == 0 {
-        let first = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
-        let scope = if answer.has_doubt(Doubt::LostRecords) { " that could be read" } else { "" };
-        let mut note = format!("no record{scope} matches");
-        if first.0 > 0 {
-            note += &format!("; the first one here has offset {first}");
-        }
-        ctx.queue_note(note);
+        ctx.queue_note(notes::no_matching_record(answer, log));
     }
 }
 
@@ -303,17 +300,6 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
     }
     // The 0-0 snapshot contains records that are not in the log.
     end.0 > 0 && next >= end
-}
-
-/// Unlike a snapshot that is not needed, an ignored segment may have records that are not printed.
-fn print_ignored_segments(log: &Log, console: &mut Console<'_>) -> std::io::Result<()> {
-    let segments =
-        log.ignored_files().iter().filter(|file| !file.is_snapshot() && !file.needs_note);
-    let names: Vec<_> = segments.map(|file| file_name(&file.path)).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-    console.note(&format!("ignored {}; -v says why", join_examples(&names)))
 }
 
 fn print_sources(log: &Log, files: &[LogFile], console: &mut Console<'_>) -> std::io::Result<()> {

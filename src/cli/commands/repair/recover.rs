@@ -1,5 +1,7 @@
 //! `recover`: plans new metadata for a cluster that does not come back.
 
+use crate::answers::doubts::notes;
+use crate::answers::input::of_unused_configs;
 use crate::answers::share::RecoveryFindings;
 use crate::base::ids::Uuid;
 use crate::base::text::{ByteSize, shell_quote_path};
@@ -140,22 +142,13 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     let mut backups = collect(&args.backup, &[], &ctx.log_options(input));
     let mut unread = evidence.take_archives_in_log_dirs();
     unread.extend(backups.take_archives_in_log_dirs());
-    for error in unread {
-        ctx.queue_note(format!("not read: {error}"));
-    }
+    ctx.queue_notes(unread.iter().map(notes::not_read));
 
     let evidence = ctx.leak_if_exiting(evidence);
     backups.read_errors.append(&mut backups.non_kafka_path_errors);
-    for error in &evidence.non_kafka_path_errors {
-        ctx.queue_note(format!("ignored {error}"));
-    }
-    ctx.note_configs(&evidence.config_notes);
-    for configs in evidence.clusters.iter().flat_map(|cluster| cluster.static_configs(&[])) {
-        if let Some(section) = configs.section() {
-            let path = section.path.display();
-            ctx.queue_note(format!("ignored {path}: a recovery needs the real server.properties"));
-        }
-    }
+    ctx.queue_notes(evidence.non_kafka_path_errors.iter().map(notes::ignored));
+    ctx.queue_remarks(of_unused_configs(&evidence, true));
+    ctx.queue_notes(evidence.clusters.iter().flat_map(notes::of_configs_unfit_for_recovery));
     warn_of_running_nodes(&evidence, ctx);
 
     let inputs = [&*evidence, &backups];
@@ -258,10 +251,7 @@ impl RecoverArgs {
 /// This comes before the plan or the refusal, which are both about stopped nodes.
 fn warn_of_running_nodes(evidence: &Evidence, ctx: &Context) {
     for running in evidence.clusters.iter().filter_map(describe_running_nodes) {
-        ctx.warnings.push_unique(format!(
-            "{running} `recover` is for a cluster that is down: run `kraftlens audit` before you \
-             stop any node."
-        ));
+        ctx.warnings.push_unique(notes::of_running_nodes(&running));
     }
 }
 

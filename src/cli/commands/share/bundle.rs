@@ -1,5 +1,6 @@
 //! `bundle`: the evidence of some nodes in one small file.
 
+use crate::answers::doubts::notes;
 use crate::answers::share;
 use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
@@ -17,9 +18,6 @@ use crate::source::{STDIN, Storage};
 use clap::Args;
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
-
-/// How many warnings are printed.
-const MAX_SHOWN_WARNINGS: usize = 5;
 
 /// Pack the metadata of one or more nodes into a small file
 ///
@@ -69,10 +67,7 @@ pub(crate) fn run(args: &BundleArgs, ctx: &Context, console: &mut Console<'_>) -
         ctx.log_options(&InputRequest { needs_no_state: true, ..InputRequest::default() });
     let contents = BundleContents::find(&args.paths, &ctx.given_configs(), &log_options)?;
     ctx.note_configs(&contents.config_notes);
-    contents
-        .ignored_input_errors
-        .iter()
-        .for_each(|error| ctx.queue_note(format!("ignored {error}")));
+    ctx.queue_notes(contents.ignored_input_errors.iter().map(notes::ignored));
 
     let mut file = None;
     if !is_stream {
@@ -107,14 +102,7 @@ pub(crate) fn run(args: &BundleArgs, ctx: &Context, console: &mut Console<'_>) -
     file.map(OutputFile::commit).transpose()?;
     drop(progress);
 
-    packed
-        .warnings
-        .iter()
-        .take(MAX_SHOWN_WARNINGS)
-        .for_each(|error| ctx.queue_note(format!("not packed: {error}")));
-    if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_SHOWN_WARNINGS) {
-        ctx.queue_note(format!("not packed: {} more", Thousands(more as u64)));
-    }
+    ctx.queue_notes(notes::not_packed(&packed.warnings));
     let out =
         if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
     for line in summary_lines(args, &contents, &packed, ctx.flags.reveal) {

@@ -247,6 +247,7 @@ impl NativeShell {
             return Err(usage_error("--schema can only be given when the shell starts"));
         }
         let mut ctx = self.ctx.for_prompt_line(&line.global);
+        ctx.set_detail_of_notes(&matches);
         let changes = self.reading.find_changes();
         // The assumptions travel with the logs, so those that were opened cannot serve.
         let has_own_assumptions = !line.global.assumptions.is_empty();

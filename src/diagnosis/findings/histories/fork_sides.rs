@@ -1,8 +1,8 @@
 //! What the findings about two histories have in common.
 
 use crate::base::text::to_sentence;
-use crate::diagnosis::describe_objects;
 use crate::diagnosis::findings::framework::*;
+use crate::diagnosis::list_objects;
 use crate::evidence::{Fork, ForkKind};
 use crate::predict::{AdminObject, admin_changes_since};
 
@@ -79,8 +79,10 @@ impl ForkSides {
         {
             if !changes.is_empty() {
                 let names = cluster.node_names(side);
-                let objects = describe_objects(changes);
-                problem = problem.note(format!("The log of {names} has changes to {objects}."));
+                let objects = list_objects(changes);
+                let note = format!("The log of {names} has changes to {}.", objects.full());
+                problem = problem.note(note);
+                problem.short_forms.push(objects);
             }
         }
         problem

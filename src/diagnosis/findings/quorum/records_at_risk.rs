@@ -1,7 +1,7 @@
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{DataLoss, Note};
-use crate::diagnosis::describe_objects;
+use crate::base::problem::DataLoss;
 use crate::diagnosis::findings::framework::*;
+use crate::diagnosis::list_objects;
 use crate::evidence::{ForkKind, NewVoterList};
 use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::log::{METADATA_DIR, STATIC_VOTERS_KEY};
@@ -114,8 +114,7 @@ impl Report for RecordsAtRisk {
         let mut problem = problem_of_nodes(Code::RecordsAtRisk, cluster, &self.nodes, summary);
         problem.lost = Some(DataLoss::from_offsets(offsets));
         if !self.objects.is_empty() {
-            let objects = describe_objects(&self.objects);
-            problem.notes.push(Note::AtRisk(format!("You could lose changes to {objects}.")));
+            problem.add_changes_at_risk(list_objects(&self.objects));
         }
         if let Some(list) = cluster.new_voter_list()
             && !list.is_on_all_nodes
