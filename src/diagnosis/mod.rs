@@ -177,6 +177,7 @@ pub fn diagnose(
     options: &DiagnoseOptions,
     progress: &dyn Progress,
 ) -> Option<Diagnosis> {
+    cluster.best_node().log.reading().expect_undo();
     let proven = run_checks(cluster, options, progress)?;
     let has_unproven = cluster.has_assumed_configs() || cluster.has_described_configs();
     if options.is_only_for_plan || !has_unproven {

@@ -724,12 +724,12 @@ impl Log {
 
     /// All batches, trusted or not, in the order of [`Log::files`].
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        (0..self.batch_table.len()).filter_map(|index| self.batch(index))
+        self.batches_in(0..self.batch_table.len())
     }
 
     /// The batches of one of its files.
     pub fn file_batches(&self, file: &LogFile) -> impl DoubleEndedIterator<Item = Batch<'_>> {
-        file.batch_indexes.clone().filter_map(|index| self.batch(index))
+        self.batches_in(file.batch_indexes.clone())
     }
 
     /// The batches of the segments whose records may be applied. A pass over all of them should use

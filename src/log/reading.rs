@@ -27,6 +27,7 @@ struct Shared {
     /// Each is a [`Slot`]. The one that was used last comes last.
     slots: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
     keeps_moments: AtomicBool,
+    expects_undo: AtomicBool,
     counts: Mutex<PassCounts>,
 }
 
@@ -103,6 +104,16 @@ impl Reading {
 
     pub(crate) fn keeps_moments(&self) -> bool {
         self.0.keeps_moments.load(Ordering::Relaxed)
+    }
+
+    /// Says that the old records will be undone, so that even a large snapshot is loaded only once
+    /// for that and for the state.
+    pub(crate) fn expect_undo(&self) {
+        self.0.expects_undo.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn expects_undo(&self) -> bool {
+        self.0.expects_undo.load(Ordering::Relaxed)
     }
 
     /// Frees all parts, once a file is known to have changed.

@@ -176,6 +176,9 @@ impl<'a> DerivedState<'a> {
     /// The first call reads the log again, without its partitions.
     pub(super) fn lifetimes(&self) -> Option<&Lifetimes> {
         let lifetimes = self.lifetimes.as_ref()?;
+        if let Some(all) = self.focused_lifetimes.get().filter(|it| it.focus.has_everything()) {
+            return Some(all);
+        }
         Some(get_or_init_parallel(lifetimes, || Lifetimes::read(self.state.image())))
     }
 

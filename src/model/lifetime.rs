@@ -54,6 +54,10 @@ pub(crate) struct LifetimeFocus {
 }
 
 impl LifetimeFocus {
+    pub(super) fn has_everything(&self) -> bool {
+        self.topics.is_none() && !self.skips_users
+    }
+
     pub(super) fn has(&self, id: &Id) -> bool {
         match id {
             Id::Topic(id) => self.has_topic(Some(*id), None),

@@ -1,11 +1,13 @@
 //! Fast string building.
 
 use crate::base::ids::Uuid;
+use std::fmt::{Display, Write as _};
 
 /// Appends to a string without the overhead of `write!`, which matters over millions of lines.
 pub(crate) trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
     fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
+    fn add_display(&mut self, value: impl Display) -> &mut Self;
     fn add_bool(&mut self, value: bool) -> &mut Self;
     fn add_uuid(&mut self, id: Uuid) -> &mut Self;
     fn add_blanks(&mut self, count: usize) -> &mut Self;
@@ -49,6 +51,12 @@ impl Append for String {
         };
         let end = self.len() + digits;
         self.add(padded).truncate(end);
+        self
+    }
+
+    fn add_display(&mut self, value: impl Display) -> &mut Self {
+        // Writing to a string cannot fail.
+        let _ = write!(self, "{value}");
         self
     }
 

@@ -1,8 +1,8 @@
 //! The parts of a [`Reading`](crate::log::Reading) that are images: that of a snapshot, a state
 //! that is handed over, and the checkpoints from which a replay reaches another moment.
 //!
-//! A copy of an image shares its topics until they change, so each is kept only if even a full copy
-//! is small.
+//! A copy of an image shares its topics until they change. So one that may never be used is kept
+//! only if even a full copy is small.
 
 use super::observer::{NoObserver, Observer};
 use super::state::{PausedPass, ReplayPass, State, chunk_end, total_bytes};
@@ -55,7 +55,7 @@ impl<'a> ReplayPass<'a, NoObserver> {
         pass.read_batches(0..log.segment_batch_indexes().start);
         if is_first
             && !log.has_other_snapshots()
-            && pass.replay().image().size_of_copy() <= MAX_KEPT_BYTES
+            && (reading.expects_undo() || pass.replay().image().size_of_copy() <= MAX_KEPT_BYTES)
             && let Some(key) = log.records_key()
         {
             reading.offer(key, LoadedSnapshot(pass.copy_without_log()));

@@ -48,7 +48,18 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
         self.slots.iter().filter_map(|(owner, slot)| Some((owner, self.settings[*slot].as_ref()?)))
     }
 
-    /// The same from `first` on.
+    /// The owners with a setting that passes `test`, in order. If few do, this is several times
+    /// faster than [`Self::iter`], since it tests the settings in the order of their records.
+    pub(crate) fn iter_where<F: Fn(&str, &V) -> bool>(
+        &self,
+        test: F,
+    ) -> impl Iterator<Item = (&O, &Settings<V>)> {
+        let passes = |settings: &&Settings<V>| settings.iter().any(|(key, value)| test(key, value));
+        let found = Vec::from_iter(self.settings.iter().map(|it| it.as_ref().filter(passes)));
+        self.slots.iter().filter_map(move |(owner, slot)| Some((owner, found[*slot]?)))
+    }
+
+    /// The owners from `first` on.
     pub(super) fn iter_from(&self, first: O) -> impl Iterator<Item = (&O, &Settings<V>)> {
         let slots = self.slots.range(first..);
         slots.filter_map(|(owner, slot)| Some((owner, self.settings[*slot].as_ref()?)))
@@ -161,6 +172,8 @@ mod tests {
             }
             assert_eq!(flatten(&map), expected);
             assert_eq!(flatten(&clone), before);
+            let with_a = expected.keys().filter(|(_, key)| &**key == "a").map(|(owner, _)| owner);
+            assert!(map.iter_where(|key, _| key == "a").map(|(owner, _)| owner).eq(with_a));
             assert_eq!(map.has_keys_of(&clone), expected.keys().eq(before.keys()));
         }
         assert!(map.settings.len() <= 4);

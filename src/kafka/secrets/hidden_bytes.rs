@@ -20,7 +20,8 @@ pub(crate) fn may_show_checksum(batch: &Batch<'_>) -> bool {
     if batch.header.has_masked_secrets() && batch.has_valid_crc() {
         return true;
     }
-    batch.records().all(|record| record.is_ok_and(|record| !has_hidden_bytes(batch, &record)))
+    batch.is_idle()
+        || batch.records().all(|record| record.is_ok_and(|it| !has_hidden_bytes(batch, &it)))
 }
 
 fn has_hidden_bytes(batch: &Batch<'_>, record: &Record<'_>) -> bool {

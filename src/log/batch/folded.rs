@@ -5,6 +5,7 @@
 //! was visited before, in the same epoch, and with neither a missing offset nor a pause.
 
 use super::entry::{Batch, BatchEntry};
+use super::idle::{IDLE_BATCH_SIZE, count_idle_batches};
 use super::table::{EntryCursor, partition_point};
 use crate::base::ids::{Offset, Timestamp};
 use crate::log::Log;
@@ -46,9 +47,14 @@ impl Log {
             remaining: indexes.start..end,
             front: self.batch_table.cursor_at(indexes.start),
             // With a schema from the user, each of these records may be a defect.
-            knows_no_op: self.uses_only_builtin_schemas()
+            folds_runs: self.uses_only_builtin_schemas()
                 || self.schemas().uses_builtin_layout(NoOpRecord::API_KEY, 0),
         }
+    }
+
+    /// Each of the batches with these indexes. This spares the search of [`Log::batch`].
+    pub(in crate::log) fn batches_in(&self, indexes: Range<usize>) -> FoldedBatches<'_> {
+        FoldedBatches { folds_runs: false, ..self.folded_batches_in(indexes) }
     }
 
     /// Like [`Log::folded_batches_in`], but begins with the first entry that reaches this offset.
@@ -77,7 +83,7 @@ pub(crate) struct FoldedBatches<'a> {
     first_index: usize,
     remaining: Range<usize>,
     front: EntryCursor,
-    knows_no_op: bool,
+    folds_runs: bool,
 }
 
 impl<'a> FoldedBatches<'a> {
@@ -92,7 +98,7 @@ impl<'a> FoldedBatches<'a> {
     ) -> (Range<usize>, Option<Batch<'a>>) {
         let mut group = index..index.saturating_add(1);
         // The records of a batch that is not applied are reported one by one.
-        if entry.is_idle_run && entry.may_be_applied() && self.knows_no_op {
+        if entry.is_idle_run && entry.may_be_applied() && self.folds_runs {
             group = self.part_of_run(entry, run, index);
         }
 
@@ -161,6 +167,13 @@ impl DoubleEndedIterator for FoldedBatches<'_> {
 }
 
 impl<'a> Batch<'a> {
+    /// Whether it is byte for byte what an idle controller writes, and no schema redefines that.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.header.length as usize == IDLE_BATCH_SIZE
+            && self.log.uses_only_builtin_schemas()
+            && count_idle_batches(self.bytes()) == 1
+    }
+
     /// How many batches it stands for: itself and those that were folded into it.
     pub(crate) fn count_with_folded(&self) -> u64 {
         (self.folded_count as u64).saturating_add(1)

@@ -26,7 +26,9 @@ impl Image {
     /// reads the configs of all topics at startup.
     // Kafka: BrokerMetadataPublisher.initializeManagers, LogManager.fetchTopicConfigOverrides.
     pub(crate) fn invalid_topic_configs(&self) -> impl Iterator<Item = InvalidTopicConfig<'_>> {
-        let owners = self.configs().iter();
+        let owners = self.configs().iter_where(|key, record| {
+            self.config_value(*record).is_some_and(|it| topic_value_error(key, &it).is_some())
+        });
         let topics = owners.filter(|(resource, _)| resource.kind == ConfigResourceType::TOPIC.0);
         let all = topics.flat_map(|(resource, configs)| configs.iter().map(move |c| (resource, c)));
         all.filter_map(|(resource, (key, record))| {

@@ -139,7 +139,7 @@ impl ValueSink for ValueWriter<'_> {
                 out.add_number(*number)
             }
             Value::Time(time) if time.0 >= 0 && !is_machine_readable => {
-                out.add(&HumanTime(*time).to_string())
+                out.add_display(HumanTime(*time))
             }
             Value::Time(time) => match JsonTime(*time).write_into(&mut [0; 24]) {
                 Some(text) => quote_if_json(format, out, |out| out.add(text)),
@@ -154,10 +154,10 @@ impl ValueSink for ValueWriter<'_> {
                 out.add(&format!("between {} and {}", HumanTime(*after), HumanTime(*time)))
             }
             Value::TimeAtOrBefore(time, None) if time.0 >= 0 && !is_machine_readable => {
-                out.add("before ").add(&HumanTime(*time).to_string())
+                out.add("before ").add_display(HumanTime(*time))
             }
             Value::SetAt(time) if time.0 >= 0 && !is_machine_readable => {
-                out.add("set by ").add(&HumanTime(*time).to_string())
+                out.add("set by ").add_display(HumanTime(*time))
             }
             Value::Null | Value::TimeAtOrBefore(..) | Value::SetAt(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {
@@ -168,11 +168,11 @@ impl ValueSink for ValueWriter<'_> {
                 out.add(&format!(">={}", Thousands(*count)))
             }
             Value::Unknown | Value::AtLeast(_) => out.add("?"),
-            Value::Count(number) => out.add(&Thousands(*number).to_string()),
-            Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
+            Value::Count(number) => out.add_display(Thousands(*number)),
+            Value::Size(bytes) => out.add_display(ByteSize(*bytes)),
             // Quotas are doubles, but people set whole numbers.
-            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 => out.add(&n.to_string()),
-            Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
+            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 => out.add_display(n),
+            Value::Real(number) => out.add_display(JavaDouble(*number)),
             Value::LevelRange(min, max) => out.add(&format_version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {
                 let (open, close) = if host.contains(':') { ("[", "]:") } else { ("", ":") };

@@ -212,7 +212,7 @@ impl TableWriter<'_> {
             let mut buffer = RowBuffer {
                 table: self,
                 text: new_chunk_buffer(&range),
-                cell_ends: Vec::new(),
+                cell_ends: Vec::with_capacity(range.len() * self.columns.len()),
                 column: 0,
                 remaining_rows: range,
             };
@@ -368,7 +368,7 @@ impl TextLayout<'_, '_> {
     }
 
     fn format_rows(&self, buffer: &RowBuffer<'_>) -> String {
-        let mut lines = String::new();
+        let mut lines = String::with_capacity(2 * buffer.text.len());
         for row in buffer.cells().chunks(self.table.columns.len().max(1)) {
             self.append_row(row, &mut lines);
         }

@@ -32,7 +32,7 @@ use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Importance, Po
 use crate::image::Image;
 use crate::image::rewind::describe_unknown_past;
 use crate::log::ServerProperties;
-use crate::model::{DerivedState, Kind};
+use crate::model::{DerivedState, Kind, LifetimeFocus};
 use crate::plan::Assessment;
 use markup::{
     HeadingZone, MAX_ROWS, object_table, page_to_html, prose_to_html, ranked_table, table,
@@ -208,7 +208,7 @@ impl ClusterReport<'_> {
         let (ratings, access_history) = side_by_side(
             || self.rate_histories(),
             || {
-                derived.read_history_of(Kind::Broker);
+                derived.read_access_and_lifetimes(LifetimeFocus::default());
                 derived.access_history()
             },
         );

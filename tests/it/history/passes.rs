@@ -6,8 +6,10 @@ use crate::cli::arg;
 use crate::support::large::busy::write_week;
 use crate::support::large::nodes::{batch, config_record, version_record, write_snapshot};
 use crate::support::{project, walk};
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::cli::{run_in_process, run_with_reading};
 use kraftlens::internal::log::{PassCounts, Reading};
+use kraftlens::internal::record::record;
 use std::path::{Path, PathBuf};
 
 /// Like [`KEPT`], but it has many snapshots.
@@ -57,6 +59,25 @@ fn a_page_shares_its_state_and_the_undo_with_its_diagnosis() {
     }
 }
 
+/// A copy of its image could take 14 MB, which is kept only if the undo is sure to follow.
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn a_large_snapshot_is_loaded_once_for_its_state_and_the_undo() {
+    let dir = tempfile::tempdir().unwrap();
+    write_config_log(dir.path(), 0..3);
+    let mut records = vec![version_record(), config_record(2)];
+    for number in 1..=150_000 {
+        let topic = record("TopicRecord", 0).set("Name", format!("t{number}").as_str());
+        records.push(topic.set("TopicId", Uuid(u128::to_be_bytes(number))).to_bytes().unwrap());
+    }
+    write_snapshot(dir.path(), 1002, &records);
+
+    for command in ["info", "cat topic:t7"] {
+        let (_, counts) = run(command, dir.path(), &Reading::default());
+        assert_eq!((counts.snapshot_loads, counts.undos), (1, 1), "{command}");
+    }
+}
+
 #[test]
 fn a_listing_undoes_nothing() {
     assert_passes("ls /image", KEPT, [1, 0, 1, 0]);
@@ -96,7 +117,7 @@ fn a_diff_finds_an_election_just_after_its_first_state() {
 fn a_report_undoes_and_compares_once() {
     let dir = tempfile::tempdir().unwrap();
     let command = format!("report --out {}", arg(&dir.path().join("report.html")));
-    assert_passes(&command, KEPT, [1, 1, 8, 1]);
+    assert_passes(&command, KEPT, [1, 1, 7, 1]);
 }
 
 #[test]

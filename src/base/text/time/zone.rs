@@ -5,6 +5,7 @@
 use crate::base::ids::Timestamp;
 use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::{self, Offset};
+use std::borrow::Cow;
 use std::str::FromStr;
 use std::sync::OnceLock;
 
@@ -84,11 +85,11 @@ pub(crate) fn zone_name(time: Timestamp) -> String {
 }
 
 /// What follows a time: `UTC`, `CEST` or `UTC+05:30`.
-pub(crate) fn zone_label(time: Timestamp) -> String {
+pub(crate) fn zone_label(time: Timestamp) -> Cow<'static, str> {
     match zone_at(time) {
-        None => "UTC".to_owned(),
-        Some((zone, _)) if zone.name.starts_with("UTC") => zone.name.clone(),
-        Some((zone, time)) => zone.rules.to_offset_info(time).abbreviation().to_owned(),
+        None => "UTC".into(),
+        Some((zone, _)) if zone.name.starts_with("UTC") => zone.name.as_str().into(),
+        Some((zone, time)) => zone.rules.to_offset_info(time).abbreviation().to_owned().into(),
     }
 }
 

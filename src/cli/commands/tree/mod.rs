@@ -90,6 +90,12 @@ impl TreeCommand {
     pub(super) fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
         let path = &self.entry_args().path;
         let input = &ctx.request(self.needs());
+        // An object's page has its history.
+        let names_object = self.entry_args().nodes.iter().any(|it| !it.starts_with('/'));
+        if names_object && matches!(self, Self::Cat(_)) {
+            ctx.reading.expect_undo();
+        }
+
         let files = ctx.find_server_properties(path, input);
         let (state, mut caveats) = ctx.read_state(path, input)?;
         let state = ctx.leak_if_exiting(state);

@@ -211,7 +211,9 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         let context = &self.context;
         let pending = self.pending.as_slice();
         let mut print = |printer: &mut Printer<'_>, chunk: &mut Chunk| -> io::Result<()> {
-            self.summary.defects.extend(take(&mut chunk.defects));
+            if !chunk.defects.is_empty() {
+                self.summary.defects.extend(take(&mut chunk.defects));
+            }
             self.summary.shown_count += take(&mut chunk.shown_count);
             self.summary.unknown_removal_count += take(&mut chunk.unknown_removal_count);
             for part in chunk.parts.drain(..) {
