@@ -199,7 +199,7 @@ impl std::str::FromStr for Uuid {
         // A 22-character text decodes into an estimate of 18 bytes, so decode through a Vec.
         let decoded = base64::engine::general_purpose::URL_SAFE_NO_PAD
             // Kafka: Uuid.fromString accepts padding.
-            .decode(text.strip_suffix("==").unwrap_or(text))
+            .decode(text.trim_suffix("=="))
             .map_err(|_| ParseUuidError)?;
         decoded.try_into().map(Self).map_err(|_| ParseUuidError)
     }

@@ -2,7 +2,7 @@
 
 use super::exit_status::{CommandKind, Failure, usage_error};
 use super::flags::GlobalArgs;
-use super::kept_reading::KeptReading;
+use super::kept_answers::KeptAnswers;
 use super::output::console::Console;
 use crate::answers::doubts::notes;
 use crate::answers::input::{AssessedClusters, InputRemark};
@@ -97,7 +97,7 @@ pub(crate) struct Context {
     pub(crate) reading: Reading,
     pub(super) copies: Arc<CopyCache>,
     /// Set for the lines of a prompt that answer from its reading of the files.
-    pub(super) kept: Option<Arc<KeptReading>>,
+    pub(super) kept: Option<Arc<KeptAnswers>>,
 
     /// Warnings about incomplete states.
     pub(crate) warnings: MessageQueue,

@@ -13,7 +13,7 @@ mod follow;
 mod in_process;
 #[cfg(test)]
 mod json_schemas;
-mod kept_reading;
+mod kept_answers;
 pub(crate) mod output;
 mod signal;
 mod threads;

@@ -124,7 +124,7 @@ impl Difference {
             _ => return None,
         };
         let principal = new.or(old)?.as_text()?;
-        Some(principal.strip_prefix("User:").unwrap_or(principal))
+        Some(principal.trim_prefix("User:"))
     }
 
     /// Turns an addition into the first record of an object that may have existed before.

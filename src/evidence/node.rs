@@ -601,6 +601,6 @@ pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<I
 /// Normalizes a cluster.id: some installations of 3.7 wrote `Some(id)`.
 pub(crate) fn normalize_cluster_id(id: &str) -> Option<&str> {
     let id = id.trim();
-    let id = id.strip_prefix("Some(").and_then(|id| id.strip_suffix(')')).unwrap_or(id);
+    let id = id.strip_circumfix("Some(", ')').unwrap_or(id);
     (!id.is_empty()).then_some(id)
 }

@@ -146,7 +146,7 @@ impl Id {
             }
             Self::Quota(entity, key) => format!("{}/{key}", quota_entity_name(entity)),
             Self::Acl(id) => id.to_string(),
-            Self::User(name) => name.strip_prefix("User:").unwrap_or(name).to_owned(),
+            Self::User(name) => name.trim_prefix("User:").to_owned(),
             Self::Scram(mechanism, user) => format!("{user}/{}", ScramMechanism(*mechanism)),
             Self::SideFile(file) => file.name().to_owned(),
             Self::File(n) | Self::IgnoredFile(n) | Self::Problem(n) | Self::Transaction(n) => {

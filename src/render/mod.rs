@@ -451,7 +451,7 @@ fn lay_out_problem_heading(row: &Row, width: Option<usize>, lines: &mut Vec<Styl
     let mut wrapped = wrap::wrap_hanging(&heading, width, CONTINUATION.len()).into_iter();
 
     let first = wrapped.next().unwrap_or_default();
-    let headline = first.strip_prefix(&row.label).unwrap_or(&first).to_owned();
+    let headline = first.trim_prefix(&row.label).to_owned();
     let spans = vec![(row.tone, row.label.clone()), (Some(Tone::Heading), headline)];
     lines.push(StyledLine::from_spans(spans));
     for text in wrapped {

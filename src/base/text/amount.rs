@@ -36,7 +36,7 @@ pub(crate) struct ByteSize(pub u64);
 
 /// Parses a number with an optional unit, each 1024 times the one before: `512`, `1.5G`, `2GiB`.
 pub(crate) fn parse_byte_size(text: &str) -> Result<u64, parse_size::Error> {
-    parse_size::Config::new().with_binary().parse_size(text.strip_prefix('+').unwrap_or(text))
+    parse_size::Config::new().with_binary().parse_size(text.trim_prefix('+'))
 }
 
 impl fmt::Display for ByteSize {
@@ -99,7 +99,7 @@ impl fmt::Display for HumanDuration {
 // Kafka: UnifiedLog.deleteOldSegments, KafkaRaftLog.maybeClean, SocketServer's memory pool, the
 // idle expiry of Selector, and RemoteIndexCache.
 pub(crate) fn means_no_limit(key: &str, number: i64) -> bool {
-    match key.strip_prefix("log.").unwrap_or(key) {
+    match key.trim_prefix("log.") {
         // -2 means the same as the whole retention.
         "local.retention.ms" | "local.retention.bytes" => number == -1,
         "retention.ms"

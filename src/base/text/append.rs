@@ -1,17 +1,21 @@
 //! Fast string building.
 
 use crate::base::ids::Uuid;
-use std::fmt::{Display, Write as _};
+use std::fmt::{Display, NumBuffer, Write as _};
 
 /// Appends to a string without the overhead of `write!`, which matters over millions of lines.
 pub(crate) trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
-    fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
+    fn add_number(&mut self, number: impl Integer) -> &mut Self;
     fn add_display(&mut self, value: impl Display) -> &mut Self;
     fn add_bool(&mut self, value: bool) -> &mut Self;
     fn add_uuid(&mut self, id: Uuid) -> &mut Self;
     fn add_blanks(&mut self, count: usize) -> &mut Self;
 }
+
+pub(crate) trait Integer: TryInto<usize> + TryInto<i64> + Display + Copy {}
+
+impl<T: TryInto<usize> + TryInto<i64> + Display + Copy> Integer for T {}
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters,
 /// with its digit count.
@@ -45,7 +49,7 @@ impl Append for String {
     }
 
     #[inline(always)]
-    fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self {
+    fn add_number(&mut self, number: impl Integer) -> &mut Self {
         let Some((padded, digits)) = lookup_padded_digits(number) else {
             return append_large_number(self, number);
         };
@@ -85,8 +89,11 @@ impl Append for String {
 }
 
 #[inline(never)]
-fn append_large_number(out: &mut String, number: impl itoa::Integer) -> &mut String {
-    out.add(itoa::Buffer::new().format(number))
+fn append_large_number(out: &mut String, number: impl Integer) -> &mut String {
+    match TryInto::<i64>::try_into(number) {
+        Ok(number) => out.add(number.format_into(&mut NumBuffer::new())),
+        Err(_) => out.add_display(number),
+    }
 }
 
 #[test]

@@ -35,7 +35,6 @@ use crate::model::known::{Known, KnownImage, KnownState, NotKnown};
 use crate::model::{Id, Kind, Object, RecordSubject, Selector, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
@@ -679,7 +678,7 @@ impl<'a> Comparison<'a> {
         };
 
         let mut configs = Vec::new();
-        let Ok(()) = for_each_difference::<_, Infallible>(
+        let Ok(()) = for_each_difference::<_, !>(
             self.images,
             self.selection.is_cross_cluster,
             |kind| kind == Kind::Config,
@@ -694,7 +693,7 @@ impl<'a> Comparison<'a> {
 
     /// Compares without listing the changes.
     pub(crate) fn totals(&self) -> Totals {
-        let Ok(totals) = self.run::<Infallible>(&mut |_| Ok(()));
+        let Ok(totals) = self.run::<!>(&mut |_| Ok(()));
         totals
     }
 
@@ -702,15 +701,14 @@ impl<'a> Comparison<'a> {
     /// partitions, so they are not compared.
     pub(crate) fn worst_risks_without_partitions(&self) -> (HashMap<Id, RiskCode>, Totals) {
         let mut risks = HashMap::new();
-        let Ok(totals) =
-            self.run_for_kinds::<Infallible>(|kind| kind != Kind::Partition, &mut |change| {
-                if !change.is_unrated()
-                    && let Some(risk) = change.worst_risk()
-                {
-                    risks.insert(change.difference.id, risk);
-                }
-                Ok(())
-            });
+        let Ok(totals) = self.run_for_kinds::<!>(|kind| kind != Kind::Partition, &mut |change| {
+            if !change.is_unrated()
+                && let Some(risk) = change.worst_risk()
+            {
+                risks.insert(change.difference.id, risk);
+            }
+            Ok(())
+        });
         (risks, totals)
     }
 

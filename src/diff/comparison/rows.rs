@@ -14,7 +14,6 @@ use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::convert::Infallible;
 use std::sync::LazyLock;
 
 const UNRATED: &str = "unrated";
@@ -332,7 +331,7 @@ impl<'q> Conditions<'q> {
                 topics.insert(name, matches.any(Match::is_listed));
             }
         };
-        let Ok(totals) = comparison.run::<Infallible>(&mut |change| {
+        let Ok(totals) = comparison.run::<!>(&mut |change| {
             add(ChangeRows::new(&change, self.reveal));
             Ok(())
         });

@@ -566,7 +566,7 @@ impl<'a> Describer<'a> {
     fn describe_node_field(self, field: &FieldChange) -> String {
         match &*field.name {
             "logDirs" => describe_log_dirs_change(field),
-            name => self.describe_field(name.strip_prefix("endpoints.").unwrap_or(name), field),
+            name => self.describe_field(name.trim_prefix("endpoints."), field),
         }
     }
 

@@ -12,7 +12,6 @@ use crate::evidence::{Cluster, NodeIndex};
 use crate::image::State;
 use crate::log::{FileKind, Log};
 use std::collections::{BTreeMap, HashSet};
-use std::convert::Infallible;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -67,7 +66,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
         let mut logs: Vec<_> = files.into_iter().filter_map(open).collect();
         // Nodes of one release mostly write the same records in the same order, and then no replay
         // is needed.
-        if logs.windows(2).all(|pair| record_values(&pair[0].1).eq(record_values(&pair[1].1))) {
+        if logs.array_windows().all(|[(_, a), (_, b)]| record_values(a).eq(record_values(b))) {
             continue;
         }
         // A snapshot without the voters must not be the one that the others are held against.
@@ -95,7 +94,7 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
                     if mismatch.first_object_paths.len() < MAX_LISTED {
                         mismatch.first_object_paths.push(difference.path());
                     }
-                    Ok::<_, Infallible>(())
+                    Ok::<_, !>(())
                 },
             );
             if mismatch.differing_object_count > 0 {

@@ -378,7 +378,8 @@ impl Series {
             let end = (is_recent, period.epoch, period.end().offset);
             (Reverse(end), period.start().offset, path.clone())
         });
-        if copies.windows(2).any(|pair| pair[1].period.ends_long_after(&pair[0].period)) {
+        if copies.array_windows().any(|[older, newer]| newer.period.ends_long_after(&older.period))
+        {
             copies = sort_by_night(copies);
         }
 

@@ -17,7 +17,6 @@ use crate::model::Id;
 use crate::record::{MetadataRecord, RemoveUserScramCredentialRecord};
 use std::cell::OnceCell;
 use std::collections::{HashMap, HashSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 /// A replay from the earliest base. It is given the snapshots in order.
@@ -157,7 +156,7 @@ impl<'a> OlderSnapshots<'a> {
                     defects.push(difference_defect(&difference, replayed, file.location()));
                 }
             }
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         is_equal
     }

@@ -16,7 +16,6 @@ use crate::log::{BaseSnapshot, Log};
 use crate::model::{FieldChange, Id, Lifetimes, Value};
 use std::cell::LazyCell;
 use std::collections::HashSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 /// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is
@@ -124,7 +123,7 @@ impl ContradictingLog {
             if !has_no_effect && is_unexplained(&difference, &state) {
                 differences.push(difference);
             }
-            Ok::<_, Infallible>(())
+            Ok::<_, !>(())
         });
         if differences.is_empty() && !has_inapplicable_record(loaded) {
             return None;
@@ -177,7 +176,7 @@ fn for_each_difference(replayed: &State, loaded: &State, mut visit: impl FnMut(D
         if !is_leftover_config(&difference, || &*deleted_names) {
             visit(difference);
         }
-        Ok::<_, Infallible>(())
+        Ok::<_, !>(())
     });
 }
 

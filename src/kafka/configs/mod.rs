@@ -235,7 +235,7 @@ impl ConfigKey {
         if self.kind != Type::List {
             return default;
         }
-        default.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(default)
+        default.strip_circumfix('[', ']').unwrap_or(default)
     }
 
     /// Whether a value means the same as the default of any release.

@@ -30,7 +30,7 @@ pub(crate) fn parse_reported_value<'a>(key: &str, text: Cow<'a, str>) -> Option<
 }
 
 fn strip_brackets(text: &str) -> Option<&str> {
-    text.strip_prefix('[')?.strip_suffix(']')
+    text.strip_circumfix('[', ']')
 }
 
 fn join_items(list: &str) -> String {

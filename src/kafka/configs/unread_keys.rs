@@ -221,7 +221,7 @@ fn broker_key_for(key: &str) -> Option<&'static str> {
     }
 
     // Many broker configs are a topic config with this prefix, so people expect that of all.
-    let topic_config = exact_definition(Scope::Topic, key.strip_prefix("log.").unwrap_or(key))?;
+    let topic_config = exact_definition(Scope::Topic, key.trim_prefix("log."))?;
     topic_config.broker_synonyms.first().copied()
 }
 

@@ -30,7 +30,7 @@ impl Validator {
     /// Parses a validator as Kafka prints it: `[1,...]`, `[0,...,0.5]` or `[compact, delete]`.
     fn parse(text: &'static str) -> Option<Self> {
         let items: Vec<&str> =
-            text.strip_prefix('[')?.strip_suffix(']')?.split(',').map(str::trim_ascii).collect();
+            text.strip_circumfix('[', ']')?.split(',').map(str::trim_ascii).collect();
         Some(match items.as_slice() {
             [min, "..."] => Self::Range(min.parse().ok()?, f64::INFINITY),
             [min, "...", max] => Self::Range(min.parse().ok()?, max.parse().ok()?),
@@ -252,7 +252,7 @@ fn find_value_error(definition: &ConfigKey, value: &str, validator: &Validator) 
 
 // Java: Double.parseDouble allows a type suffix.
 pub(crate) fn parse_java_double(text: &str) -> Option<f64> {
-    text.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(text).parse().ok()
+    text.trim_suffix(['f', 'F', 'd', 'D']).parse().ok()
 }
 
 fn one_of_error(value: &str, validator: &Validator) -> Option<String> {

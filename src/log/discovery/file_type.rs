@@ -354,7 +354,7 @@ fn has_increasing_entries(
 }
 
 fn describe_extension(name: &str) -> Option<&'static str> {
-    let name = name.strip_suffix(".deleted").unwrap_or(name);
+    let name = name.trim_suffix(".deleted");
     Some(match name.rsplit_once('.')?.1 {
         "index" => "an offset index",
         "timeindex" => "a time index",

@@ -334,7 +334,7 @@ pub(crate) fn has_exact_name(path: &Path) -> bool {
 /// Whether Kafka keeps a file of this name in a metadata directory.
 pub(crate) fn has_kafka_name(path: &Path) -> bool {
     let name = file_name(path);
-    let name = name.strip_suffix(".deleted").unwrap_or(&name);
+    let name = name.trim_suffix(".deleted");
     let is_snapshot = matches!(FileKind::from_name(name), Some(FileKind::Snapshot { .. }))
         && (name.ends_with(".checkpoint") || name.ends_with(".part"));
 

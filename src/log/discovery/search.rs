@@ -471,7 +471,7 @@ fn find_loose_files(storage: &Storage, dir: &Path, files: &[PathBuf]) -> Vec<Pat
 pub(crate) fn may_be_config(path: &Path) -> bool {
     let name = file_name(path);
     // Ticket systems accept only some extensions.
-    let name = name.strip_suffix(".txt").unwrap_or(&name);
+    let name = name.trim_suffix(".txt");
     name.ends_with(".properties") && name != "meta.properties"
 }
 

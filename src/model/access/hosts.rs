@@ -104,7 +104,7 @@ fn java_host_address(address: IpAddr) -> String {
 // zeros and brackets, which Rust does not.
 fn parse_range(address: &str, bits: &str) -> Option<Hosts> {
     if address.contains(':') {
-        let in_brackets = address.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+        let in_brackets = address.strip_circumfix('[', ']');
         let address: Ipv6Addr = in_brackets.unwrap_or(address).parse().ok()?;
         if address.to_ipv4_mapped().is_some() {
             return None;

@@ -101,7 +101,7 @@ fn find_option<'a>(jaas: &'a str, wanted: &str) -> Option<&'a str> {
     let [_, value] = options.filter(|[name, _]| *name == wanted).last()?;
     for quote in ['"', '\''] {
         if let Some(rest) = value.strip_prefix(quote) {
-            return Some(rest.strip_suffix(quote).unwrap_or(rest));
+            return Some(rest.trim_suffix(quote));
         }
     }
     Some(value)

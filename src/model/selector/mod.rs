@@ -255,8 +255,7 @@ impl Selector {
             Component::Quoted(name) => NamePattern::from(name),
             Component::Unquoted(name) => NamePattern::parse(&name),
         };
-        let mut path: Vec<_> =
-            split(text.strip_suffix("...").unwrap_or(text)).into_iter().map(part).collect();
+        let mut path: Vec<_> = split(text.trim_suffix("...")).into_iter().map(part).collect();
         // Some objects have several nodes.
         match path.as_slice() {
             [first, ..] if &**first == "decommissioned" => {

@@ -366,7 +366,7 @@ fn find_disk(
 
     let copies = nodes.iter().filter_map(|node| find_copy_of(path, node));
     let copies: Vec<&LogDir> = copies.filter(|disk| has_owner(disk)).collect();
-    if copies.windows(2).any(|pair| pair[0].node_id() != pair[1].node_id()) {
+    if copies.array_windows().any(|[a, b]| a.node_id() != b.node_id()) {
         let path = path.display();
         return Err(format!("several nodes have {path}: put a node id before it, as in ID:{path}"));
     }

@@ -110,7 +110,7 @@ fn read_line(
 
 fn find_tool(program: &str) -> Result<&'static Tool, PreviewError> {
     let file = program.rsplit('/').next().unwrap_or(program);
-    let name = file.strip_suffix(".sh").unwrap_or(file);
+    let name = file.trim_suffix(".sh");
 
     // With a `=`, the word may be an assignment, and the next one the program.
     let tool = TOOLS.iter().find(|tool| tool.name == name && !program.contains('='));

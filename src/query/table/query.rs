@@ -64,7 +64,7 @@ impl Query {
         for name in text.sort {
             let name = name.trim();
             let is_descending = name.starts_with('-');
-            let name = name.strip_prefix('-').unwrap_or(name);
+            let name = name.trim_prefix('-');
             match &mut query.grouping {
                 Some(grouping) => {
                     let column = find_total(name, grouping, schema)?;

@@ -221,8 +221,8 @@ impl FixedBuffer<'_> {
         };
         match crate::base::text::lookup_padded_digits(number) {
             Some((digits, used)) => self.put(*digits.as_bytes().first_chunk::<4>()?, used),
-            None => itoa::Buffer::new()
-                .format(number)
+            None => number
+                .format_into(&mut std::fmt::NumBuffer::new())
                 .bytes()
                 .try_for_each(|digit| self.put([digit], 1)),
         }

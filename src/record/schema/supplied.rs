@@ -131,7 +131,7 @@ fn find_metadata_jar(dir: &Path) -> Option<PathBuf> {
         let paths = Storage::Disk.list(dir).into_iter().flatten();
         let version = |path: &Path| {
             let name = path.file_name()?.to_str()?;
-            let version = name.strip_prefix("kafka-metadata-")?.strip_suffix(".jar")?;
+            let version = name.strip_circumfix("kafka-metadata-", ".jar")?;
             let other =
                 ["-sources", "-javadoc", "-test"].iter().any(|kind| version.ends_with(kind));
             (!other).then(|| {
@@ -161,7 +161,7 @@ fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
     let (bytes, _) = files.head_and_size(path, limit).map_err(|e| Error::io(e, path))?;
     reject_utf16(&bytes).map_err(|e| Error::io(e, path))?;
     let text = String::from_utf8(bytes).map_err(|_| schema_error(path, "the file is not UTF-8"))?;
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned())
+    Ok(text.trim_prefix('\u{feff}').to_owned())
 }
 
 impl Schemas {

@@ -46,7 +46,7 @@ impl RowWriter {
             RowFormat::Json => {
                 let head =
                     serde_json::to_string(&Document { version: JSON_OUTPUT_VERSION, body: head })?;
-                write!(out, "{},\"{key}\":[", head.strip_suffix('}').unwrap_or(&head))?;
+                write!(out, "{},\"{key}\":[", head.trim_suffix('}'))?;
                 Ok(Self::Json("\n"))
             }
             RowFormat::Text | RowFormat::Jsonl => Ok(Self::Jsonl),

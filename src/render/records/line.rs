@@ -443,7 +443,7 @@ fn schema_name_to_label(schema: &str) -> String {
     if schema == "NoOpRecord" {
         return "NoOp".to_owned();
     }
-    let short = schema.strip_suffix("Record").unwrap_or(schema);
+    let short = schema.trim_suffix("Record");
     snake_case(short).replace('_', " ")
 }
 

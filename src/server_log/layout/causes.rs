@@ -55,7 +55,7 @@ fn is_of_class(byte: u8) -> bool {
 fn clean(cause: &str) -> Cow<'_, str> {
     static ANY_FRAME: LazyLock<Regex> = LazyLock::new(|| compile(&format!(" (?:{FRAME})")));
 
-    let cause = cause.strip_prefix(CAUSED_BY).unwrap_or(cause).trim();
+    let cause = cause.trim_prefix(CAUSED_BY).trim();
     let cause = split_logger(cause).map_or(cause, |(message, _)| message.trim_end());
     // A trace that was pasted as one line still has its frames.
     let may_have_frames = memchr::memchr_iter(b':', cause.as_bytes())

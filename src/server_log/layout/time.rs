@@ -123,7 +123,7 @@ impl UtcOffset {
             _ => return None,
         };
         let (hours, rest) = rest.split_at_checked(2)?;
-        let rest = rest.strip_prefix(b":").unwrap_or(rest);
+        let rest = rest.trim_prefix(b":");
         let minutes = rest.get(..2).and_then(parse_digits).unwrap_or(0);
         Some(Self(sign * (parse_digits(hours)? * HOUR_MS + minutes * MINUTE_MS)))
     }

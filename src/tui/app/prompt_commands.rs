@@ -312,12 +312,12 @@ fn complete_keyword<'a>(
 /// Removes single quotes, which a shell would need around a pattern. Double quotes belong to tree
 /// paths.
 fn unquote(text: &str) -> &str {
-    text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or(text)
+    text.strip_circumfix('\'', '\'').unwrap_or(text)
 }
 
 /// Turns `from 9:00 to 10:00`, as screens show a period, into `9:00..10:00`.
 fn with_range_dots(line: &str) -> String {
-    match line.strip_prefix("from ").unwrap_or(line).split_once(" to ") {
+    match line.trim_prefix("from ").split_once(" to ") {
         Some((from, to)) => format!("{from}..{to}"),
         None => line.to_owned(),
     }

@@ -92,8 +92,7 @@ impl HexView {
             }
 
             fields.push(DecodedField {
-                name: escape(part.field_path.strip_prefix("data.").unwrap_or(&part.field_path))
-                    .into_owned(),
+                name: escape(part.field_path.trim_prefix("data.")).into_owned(),
                 value: if is_secret { REDACTED.to_owned() } else { part.value_text },
                 span,
                 has_children: part.has_children,

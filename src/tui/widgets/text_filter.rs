@@ -65,9 +65,9 @@ impl Matcher {
     /// The text without its `!` and its quotes.
     pub(crate) fn pattern(&self) -> &str {
         let text = self.text.trim();
-        let text = text.strip_prefix('!').unwrap_or(text);
+        let text = text.trim_prefix('!');
         match text.strip_prefix(QUOTES) {
-            Some(rest) => rest.strip_suffix(QUOTES).unwrap_or(rest),
+            Some(rest) => rest.trim_suffix(QUOTES),
             None => text,
         }
     }

@@ -76,7 +76,7 @@ fn views_and_what_they_use_do_not_import_the_app() {
 /// ones, and so neither the commands nor the root, which knows all commands.
 const CLI_LAYERS: &[&[&str]] = &[
     &["exit_status", "flags", "output", "signal"],
-    &["kept_reading"],
+    &["kept_answers"],
     &["context"],
     &["args", "dead_node", "follow", "usage_hints"],
 ];

@@ -97,7 +97,7 @@ impl std::str::FromStr for TimeSpec {
         }
 
         // A server log has its times in brackets.
-        let text = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
+        let text = text.strip_circumfix('[', ']').unwrap_or(text);
         let result = Self::parse_without_zone_label(text);
         let Some((local, label)) = text.rsplit_once(' ') else { return result };
 

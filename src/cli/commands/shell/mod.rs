@@ -2,9 +2,9 @@
 
 mod compat;
 pub(crate) mod complete;
+mod loaded_files;
 mod native;
 mod prompt;
-mod reading;
 pub(crate) mod tokens;
 mod watched_files;
 
@@ -20,8 +20,8 @@ use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};
 use crate::source::STDIN;
 use clap::Args;
 use compat::KafkaShell;
+use loaded_files::LoadedFiles;
 use native::NativeShell;
-use reading::Reading;
 use rustyline::completion::Pair;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -76,8 +76,8 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
     }
     if !args.compat {
         let path = input_path::resolve(path);
-        let (reading, caveats) = Reading::new(&path, tokens.is_empty(), ctx)?;
-        let mut shell = NativeShell::new(path, ctx.clone(), reading);
+        let (loaded, caveats) = LoadedFiles::new(&path, tokens.is_empty(), ctx)?;
+        let mut shell = NativeShell::new(path, ctx.clone(), loaded);
         let answer = run_shell(&mut shell, &tokens, ctx, console)?;
         return Ok(caveats.doubts.apply_to(answer).with_doubts_of(&shell.session));
     }

@@ -1,7 +1,7 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
 use super::complete::{self, CompletionTarget};
-use super::reading::Reading;
+use super::loaded_files::LoadedFiles;
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::answers::tree::of_session;
 use crate::base::answer::Answer;
@@ -44,9 +44,9 @@ const UNAVAILABLE_COMMANDS: [&str; 7] =
 /// Our shell over one state.
 pub(super) struct NativeShell {
     path: PathBuf,
-    /// That of `reading`.
+    /// That of `loaded`.
     ctx: Context,
-    reading: Reading,
+    loaded: LoadedFiles,
     cwd: String,
     command: clap::Command,
     /// The doubts that the files have given any answer so far.
@@ -54,14 +54,14 @@ pub(super) struct NativeShell {
 }
 
 impl NativeShell {
-    pub(super) fn new(path: PathBuf, ctx: Context, reading: Reading) -> Self {
+    pub(super) fn new(path: PathBuf, ctx: Context, loaded: LoadedFiles) -> Self {
         let command = cli::shell_clap_command();
-        Self { path, ctx, reading, cwd: "/".to_owned(), command, session: Answer::shown() }
+        Self { path, ctx, loaded, cwd: "/".to_owned(), command, session: Answer::shown() }
     }
 
     fn tree(&self) -> Tree<'_> {
-        Tree::new(self.reading.state(), self.ctx.flags.secrets_mode())
-            .with_server_properties(self.reading.server_properties())
+        Tree::new(self.loaded.state(), self.ctx.flags.secrets_mode())
+            .with_server_properties(self.loaded.server_properties())
     }
 
     fn command_names(&self) -> Vec<&str> {
@@ -81,7 +81,7 @@ impl NativeShell {
         let mut words = Vec::from_iter(self.ctx.flags.file_reading_flags());
         words.extend(self.ctx.flags.assumption_flags());
         if self.ctx.at.is_some() {
-            words.push(format!("--at={}", self.reading.state().image().provenance().offset));
+            words.push(format!("--at={}", self.loaded.state().image().provenance().offset));
         }
         words.append(&mut tokens);
         let words = words.iter().map(|word| shell_quote(word)).join(" ");
@@ -120,7 +120,7 @@ impl NativeShell {
         }
         tokens.remove(0);
 
-        let own_paths = [&self.path, self.reading.state().image().log().path(), Path::new("PATH")];
+        let own_paths = [&self.path, self.loaded.state().image().log().path(), Path::new("PATH")];
         if tokens.get(1).is_some_and(|token| own_paths.contains(&Path::new(token))) {
             tokens.remove(1);
         }
@@ -248,7 +248,7 @@ impl NativeShell {
         }
         let mut ctx = self.ctx.for_prompt_line(&line.global);
         ctx.set_detail_of_notes(&matches);
-        let changes = self.reading.find_changes();
+        let changes = self.loaded.find_changes();
         // The assumptions travel with the logs, so those that were opened cannot serve.
         let has_own_assumptions = !line.global.assumptions.is_empty();
         if has_own_assumptions {
@@ -277,7 +277,7 @@ impl NativeShell {
         }
 
         let status = match line.command {
-            Some(command) => self.run_on_reading(&command, changes, &mut ctx, console)?,
+            Some(command) => self.run_on_loaded_files(&command, changes, &mut ctx, console)?,
             None => LineStatus::Done,
         };
         ctx.note_used_assumptions();
@@ -286,7 +286,7 @@ impl NativeShell {
     }
 
     /// Runs a command with what the shell has kept, and says if the files have changed since.
-    fn run_on_reading(
+    fn run_on_loaded_files(
         &mut self,
         command: &Command,
         mut changes: Option<String>,
@@ -298,14 +298,14 @@ impl NativeShell {
             ctx.flags == self.ctx.flags && ctx.at == self.ctx.at && ctx.max_age_ms.is_none();
 
         // The state and the first diagnosis have to be from the same files.
-        let is_first_diagnosis = usage == KeptUsage::Assessment && !self.reading.has_assessment();
+        let is_first_diagnosis = usage == KeptUsage::Assessment && !self.loaded.has_assessment();
         if reads_like_shell
             && is_first_diagnosis
             && let Some(changes) = changes.take()
         {
             ctx.reload_server_properties(&self.ctx.flags.properties_paths)?;
             ctx.reading.discard();
-            self.reading = Reading::new(&self.path, true, ctx)?.0;
+            self.loaded = LoadedFiles::new(&self.path, true, ctx)?.0;
             self.ctx = ctx.clone();
             console.note(&format!("{changes}, so the files were read again"))?;
         }
@@ -317,7 +317,7 @@ impl NativeShell {
         };
         if reads_like_shell && may_use_kept {
             *ctx = self.ctx.for_prompt_line(&ctx.flags);
-            ctx.kept.clone_from(&self.reading.kept);
+            ctx.kept.clone_from(&self.loaded.kept);
         } else if changes.is_some() {
             ctx.reload_server_properties(&self.ctx.flags.properties_paths)?;
         }
@@ -330,10 +330,10 @@ impl NativeShell {
             }),
         };
 
-        let is_from_reading = ctx.kept.as_ref().is_some_and(|kept| kept.take_was_used())
+        let is_from_kept = ctx.kept.as_ref().is_some_and(|kept| kept.take_was_used())
             || (matches!(command, Command::Tree(_)) && ctx.reads_same_state(&self.ctx));
-        let unwatched_since = self.reading.take_time_of_unwatched_diagnosis();
-        if is_from_reading && let Some(changes) = changes {
+        let unwatched_since = self.loaded.take_time_of_unwatched_diagnosis();
+        if is_from_kept && let Some(changes) = changes {
             console.out.flush()?;
             console.note(&format!(
                 "{changes} since the shell read the files; to see the changes, start a new shell"
@@ -359,23 +359,21 @@ impl NativeShell {
         let reread = (!ctx.reads_same_state(&self.ctx))
             .then(|| ctx.read_unchecked_state(&self.path, input))
             .transpose()?;
-        let state = reread.as_ref().unwrap_or(self.reading.state());
+        let state = reread.as_ref().unwrap_or(self.loaded.state());
         require_known(state.image().log(), command.needs())?;
         let mut caveats =
             ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
-        let others = if reread.is_some() { &OnceCell::new() } else { &self.reading.other_configs };
+        let others = if reread.is_some() { &OnceCell::new() } else { &self.loaded.other_configs };
         let of_nodes = command.compare_nodes(state, &self.cwd, &self.path, others, ctx);
         caveats.others.extend_from_slice(of_nodes.caveats());
         self.session = caveats.doubts.apply_to(of_nodes).with_doubts_of(&self.session);
-        let files = combine_configs(
-            &ctx.given_configs_for(state.image()),
-            self.reading.server_properties(),
-        );
+        let files =
+            combine_configs(&ctx.given_configs_for(state.image()), self.loaded.server_properties());
         let tree = Tree::new(state, ctx.flags.secrets_mode()).with_server_properties(&files);
         let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
 
         let shortfall = if ctx.kept.is_some() {
-            self.reading.with_pages(|pages| command.show(cwd, Some(pages), ctx, console))?
+            self.loaded.with_pages(|pages| command.show(cwd, Some(pages), ctx, console))?
         } else {
             command.show(cwd, None, ctx, console)?
         };
@@ -387,7 +385,7 @@ impl NativeShell {
     }
 }
 
-/// What a command takes from the reading of the shell.
+/// What a command takes from the files that the shell has loaded.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum KeptUsage {
     State,
@@ -412,12 +410,12 @@ impl KeptUsage {
 
 impl Interpreter for NativeShell {
     fn state(&self) -> &State {
-        self.reading.state()
+        self.loaded.state()
     }
 
     /// `/image/topics >> `, or with `--at`, `/image/topics @ 2026-01-01 14:00:00 UTC >> `.
     fn prompt(&self) -> String {
-        let position = self.reading.state().image().provenance();
+        let position = self.loaded.state().image().provenance();
         match self.ctx.at {
             None => format!("{} >> ", self.cwd),
             Some(_) if position.time.0 > 0 => {

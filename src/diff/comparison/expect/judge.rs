@@ -10,7 +10,6 @@ use crate::diff::server_properties::SEVERAL_KEYS;
 use crate::diff::{Action, AssessedDifference, Comparison, Difference, Selection, SelectionTerm};
 use crate::model::{FieldChange, Id, Kind, ObjectKey, Value};
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 
 /// Each is compared with all topics, and a plan for the wrong cluster may have millions.
 const MAX_SPELL_CHECKED_CHANGES: u64 = 100;
@@ -38,7 +37,7 @@ pub fn check_plan(
         throttles: Vec::new(),
         report: PlanReport::default(),
     };
-    let Ok(totals) = comparison.run::<Infallible>(&mut |change| {
+    let Ok(totals) = comparison.run::<!>(&mut |change| {
         judge.check_actual(change, true);
         Ok(())
     });

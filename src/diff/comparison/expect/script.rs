@@ -9,7 +9,6 @@ use crate::image::{Image, State};
 use crate::kafka::secrets::REDACTED;
 use crate::model::{Id, Value};
 use std::collections::HashMap;
-use std::convert::Infallible;
 
 /// The new replicas of a partition.
 #[derive(Debug)]
@@ -61,7 +60,7 @@ impl ExpectedChanges {
             lines,
             plan: Self { refusals, ..Self::default() },
         };
-        let Ok(()) = diff::<Infallible>(first, previewed, &Selection::default(), &mut |found| {
+        let Ok(()) = diff::<!>(first, previewed, &Selection::default(), &mut |found| {
             script.add(&found);
             Ok(())
         });

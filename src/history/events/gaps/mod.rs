@@ -57,7 +57,7 @@ impl HistoryRecorder {
         // A history begins after its snapshot, and so inside a gap that follows that at once.
         let known = if start == self.history_start { start.offset.plus(-1) } else { start.offset };
         let first = self.stretches.partition_point(|it| it.end.offset < known);
-        let gaps = self.stretches[first..].windows(2).map(|pair| (pair[0].end, pair[1].start));
+        let gaps = self.stretches[first..].array_windows().map(|[a, b]| (a.end, b.start));
         gaps.take_while(move |(before, _)| before.offset < end.offset)
     }
 

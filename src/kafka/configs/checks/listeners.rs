@@ -127,8 +127,8 @@ pub(super) fn parse_address(text: &str) -> Option<(&str, u16)> {
 }
 
 fn parse_host(host: &str) -> Option<&str> {
-    let host = host.strip_prefix('[').unwrap_or(host);
-    let host = host.strip_suffix(']').unwrap_or(host);
+    let host = host.trim_prefix('[');
+    let host = host.trim_suffix(']');
     is_host(host).then_some(host)
 }
 

@@ -30,7 +30,7 @@ pub(crate) fn is_space(c: char) -> bool {
 
 // Java: BufferedReader.readLine also ends a line at a lone carriage return.
 pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
-    text.split_terminator('\n').flat_map(|line| line.strip_suffix('\r').unwrap_or(line).split('\r'))
+    text.split_terminator('\n').flat_map(|line| line.trim_suffix('\r').split('\r'))
 }
 
 // Java: split("\\s+") gives an empty first field for leading white space, and none for trailing.
@@ -45,7 +45,7 @@ pub(crate) fn parse_id(text: &str) -> Result<Uuid, ParseUuidError> {
         &base64::alphabet::URL_SAFE,
         NO_PAD.with_decode_allow_trailing_bits(true),
     );
-    let decoded = DECODER.decode(text.strip_suffix("==").unwrap_or(text));
+    let decoded = DECODER.decode(text.trim_suffix("=="));
     decoded.ok().and_then(|bytes| bytes.try_into().ok()).map(Uuid).ok_or(ParseUuidError)
 }
 

@@ -58,7 +58,7 @@ pub(crate) fn parse_properties(bytes: &[u8]) -> Result<Vec<Property>, String> {
 fn parse_property(text: &str, line: usize, line_ends: &[usize]) -> Option<Property> {
     let (key, rest) = unescape_until(text, |c| c == '=' || c == ':' || WHITESPACE.contains(&c))?;
     let rest = rest.trim_start_matches(WHITESPACE);
-    let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start_matches(WHITESPACE);
+    let rest = rest.trim_prefix(['=', ':']).trim_start_matches(WHITESPACE);
     let (value, _) = unescape_until(rest, |_| false)?;
 
     let mut written_lines = Vec::new();

@@ -9,7 +9,6 @@ use crate::log::BaseSnapshot;
 use crate::model::{Id, Kind};
 use crate::plan::repair::{NoteCode, Notes};
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 /// Two sides that each had a controller, and so may have given one leader epoch to two brokers.
@@ -78,7 +77,7 @@ impl MetadataCopies<'_> {
                     has_disputed_config |= branch.fork.is_some() && change.kind() == Kind::Config;
                     notes.add(code, change.selector_text(), other.node.path().display());
                 }
-                Ok::<(), Infallible>(())
+                Ok::<(), !>(())
             });
         }
         has_disputed_config

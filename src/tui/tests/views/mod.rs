@@ -47,7 +47,7 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
     ] {
         keys(&mut model, text);
         let (found, row, _) = selection(&model);
-        let found = found.strip_prefix(by_name).unwrap_or(found);
+        let found = found.trim_prefix(by_name);
         assert_eq!((found, row), (path, cursor), "after {text}");
         keys(&mut model, "$");
         let (verb, rest) = command.split_once(' ').unwrap_or((command, ""));

@@ -141,7 +141,7 @@ fn keys_of(predicate: &Predicate) -> Option<Vec<&str>> {
         (Some(("name", key)), _) => Some(vec![key]),
         // The field of a config or a feature says less than its name.
         (Some(("field", "value" | "level")), _) => None,
-        (Some(("field", name)), _) => Some(vec![name.strip_prefix("configs.").unwrap_or(name)]),
+        (Some(("field", name)), _) => Some(vec![name.trim_prefix("configs.")]),
         (None, Predicate::Matches(field, matcher)) if field.name == "name" => {
             let keys: Vec<&str> = known_keys().filter(|key| matcher.matches_text(key)).collect();
             Some(keys).filter(|keys| !keys.is_empty())

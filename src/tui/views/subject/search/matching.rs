@@ -150,7 +150,7 @@ impl<'a> Query<'a> {
 
         let mut partition_name = text;
         if let Some((noun, name)) = text.split_once([' ', ':']) {
-            query.with_noun = Some((noun.strip_suffix('s').unwrap_or(noun), Needle::new(name)));
+            query.with_noun = Some((noun.trim_suffix('s'), Needle::new(name)));
             if noun == "partition" {
                 partition_name = name;
             }

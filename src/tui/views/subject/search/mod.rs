@@ -278,7 +278,7 @@ fn suggest(
         results.push(Suggestion::new("view", &name, entry.about, Target::Screen(entry.id)));
     }
 
-    if let Ok(offset) = text.strip_prefix("offset ").unwrap_or(text).trim_start().parse() {
+    if let Ok(offset) = text.trim_prefix("offset ").trim_start().parse() {
         results.extend(Suggestion::for_record(Offset(offset), ctx));
     }
     let matches = matching::find_matches(text, current, logged, ctx, progress)?;

@@ -1,4 +1,5 @@
-//! What the lines of a prompt share, so that they answer from one reading of the files.
+//! The state and the diagnosis that the lines of a prompt share. Unlike the parts of a
+//! [`Reading`](crate::log::Reading), they outlive a change of the files, so that answers agree.
 
 use crate::answers::input::AssessedClusters;
 use crate::base::error::Error;
@@ -12,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 /// Only lines with the flags of the shell get one, so the flags are not among its keys.
 #[derive(Debug, Default)]
-pub(crate) struct KeptReading {
+pub(crate) struct KeptAnswers {
     /// The flag says whether the command shows byte positions.
     states: Slots<(PathBuf, Option<Moment>, bool), State>,
     server_properties: Slots<(PathBuf, Option<Moment>), Vec<ServerProperties>>,
@@ -47,7 +48,7 @@ impl<K: PartialEq, V> Slots<K, V> {
     }
 }
 
-impl KeptReading {
+impl KeptAnswers {
     pub(crate) fn has_assessment(&self) -> bool {
         !self.assessments.lock().is_empty()
     }
@@ -86,7 +87,7 @@ impl KeptReading {
         key: (PathBuf, Option<Moment>),
         read: impl FnOnce() -> Vec<ServerProperties>,
     ) -> Vec<ServerProperties> {
-        let read = || Ok::<_, std::convert::Infallible>(read());
+        let read = || Ok::<_, !>(read());
         let Ok(files) = self.get_or_read(&self.server_properties, key, |it| Some(it.clone()), read);
         files
     }

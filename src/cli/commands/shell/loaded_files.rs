@@ -1,4 +1,4 @@
-//! The reading of the files that a shell answers from.
+//! The files as a shell has read them. It answers from these even after they have changed.
 
 use super::watched_files::WatchedFiles;
 use crate::base::error::Result;
@@ -6,7 +6,7 @@ use crate::base::ids::Timestamp;
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::commands::tree::PageSources;
 use crate::cli::context::Context;
-use crate::cli::kept_reading::KeptReading;
+use crate::cli::kept_answers::KeptAnswers;
 use crate::evidence::series::OtherConfigs;
 use crate::image::{Needs, State};
 use crate::log::ServerProperties;
@@ -22,16 +22,16 @@ self_cell::self_cell!(
     }
 );
 
-pub(super) struct Reading {
+pub(super) struct LoadedFiles {
     state: StateWithPages,
     /// `None` if the shell runs only one command.
-    pub(super) kept: Option<Arc<KeptReading>>,
+    pub(super) kept: Option<Arc<KeptAnswers>>,
     /// The nodes whose topics have other configs than those of the state.
     pub(super) other_configs: OnceCell<Vec<OtherConfigs>>,
     files: WatchedFiles,
 }
 
-impl Reading {
+impl LoadedFiles {
     /// Reads the state. With `is_for_prompt`, all that later lines read is kept with it.
     pub(super) fn new(
         path: &Path,
