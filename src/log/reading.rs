@@ -24,21 +24,18 @@ pub struct Reading(Arc<Shared>);
 #[derive(Default)]
 struct Shared {
     scans: ScanCache,
-    /// Each is a [`Slot`]. The one that was used last comes last.
+    /// Each is a [`Slot`], and no two have the same type.
     slots: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
     keeps_moments: AtomicBool,
     expects_undo: AtomicBool,
     counts: Mutex<PassCounts>,
 }
 
-/// Something that is built from the records. It must not hold a [`Log`] of its own reading, since
-/// neither would ever be freed.
+/// Something that is built from the records. Only the last one of each type is kept. It must not
+/// hold a [`Log`] of its own reading, since neither would ever be freed.
 pub(crate) trait Part: Send + Sync + 'static {
     /// All that it depends on.
     type Key: PartialEq + Send + Sync + 'static;
-
-    /// How many are kept. The one that has gone unused for longest makes room.
-    const CAPACITY: usize;
 }
 
 struct Slot<P: Part> {
@@ -175,12 +172,7 @@ impl Reading {
             Arc::new(Slot { key, value: OnceLock::new(), builder: Mutex::default() })
         });
 
-        let others = slots.iter().filter(|other| other.is::<Slot<P>>()).count();
-        if others >= P::CAPACITY
-            && let Some(oldest) = slots.iter().position(|other| other.is::<Slot<P>>())
-        {
-            slots.remove(oldest);
-        }
+        slots.retain(|other| !other.is::<Slot<P>>());
         slots.push(Arc::<Slot<P>>::clone(&slot));
         slot
     }

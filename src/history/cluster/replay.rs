@@ -79,7 +79,6 @@ struct KeptHistory {
 
 impl Part for KeptHistory {
     type Key = HistoryKey;
-    const CAPACITY: usize = 2;
 }
 
 #[derive(PartialEq)]

@@ -541,7 +541,8 @@ impl Resumable for HistoryRecorder {
         let has_gaps = !self.upcoming_offset_gaps.is_empty() || self.stretches.len() > 1;
         // The checkpoints of a few objects would take the place of those that every moment needs.
         let is_narrowed = self.focus.is_some() || !self.options.selection.selects_everything();
-        if has_gaps || is_narrowed {
+        // The names of all partitions can take more room than all the rest.
+        if has_gaps || is_narrowed || self.options.names_all_partitions {
             return None;
         }
 

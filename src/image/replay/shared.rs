@@ -35,7 +35,6 @@ struct LoadedSnapshot(PausedPass);
 
 impl Part for LoadedSnapshot {
     type Key = RecordsKey;
-    const CAPACITY: usize = 1;
 }
 
 impl<'a> ReplayPass<'a, NoObserver> {
@@ -70,7 +69,6 @@ struct OfferedState(State);
 
 impl Part for OfferedState {
     type Key = (RecordsKey, Option<Offset>);
-    const CAPACITY: usize = 1;
 }
 
 impl State {
@@ -158,7 +156,6 @@ struct Checkpoints<O>(Mutex<BTreeMap<usize, Checkpoint<O>>>);
 
 impl<O: Resumable> Part for Checkpoints<O> {
     type Key = (RecordsKey, O::Settings);
-    const CAPACITY: usize = 1;
 }
 
 impl<O: Resumable> Checkpoints<O> {

@@ -287,7 +287,6 @@ pub(crate) struct UndoneRecords(Option<Arc<Rewind>>);
 
 impl Part for UndoneRecords {
     type Key = RewindKey;
-    const CAPACITY: usize = 1;
 }
 
 /// Makes the replay of `log` begin with the oldest intact records that lead up to its snapshot.

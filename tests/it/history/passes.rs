@@ -137,6 +137,23 @@ fn a_further_query_takes_no_replay() {
     assert_eq!((counts.undos, counts.replays), (1, 1));
 }
 
+/// The history with the names of all partitions takes the place of the plain one, but leaves its
+/// checkpoints.
+#[test]
+fn a_plain_query_after_one_on_topics_goes_on_from_a_checkpoint() {
+    let dir = tempfile::tempdir().unwrap();
+    write_config_log(dir.path(), 0..1100);
+    let reading = Reading::default();
+    reading.keep_moments();
+    let (first, _) = run("history", dir.path(), &reading);
+
+    let (_, counts) = run("history --count-by topics", dir.path(), &reading);
+    assert_eq!((counts.replays, counts.resumed_replays), (1, 0));
+    let (again, counts) = run("history", dir.path(), &reading);
+    assert_eq!((counts.replays, counts.resumed_replays), (0, 1));
+    assert_eq!(again, first);
+}
+
 /// The replay to the end has seen the restarts of the second day, and the crash of the last hour.
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
