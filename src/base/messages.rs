@@ -13,6 +13,8 @@ struct Messages {
     texts: Vec<String>,
     taken_count: usize,
     caveats: Vec<Caveat>,
+    /// How many of them outlast a page.
+    pinned_count: usize,
     short_forms: Vec<ShortForm>,
     /// `None` leaves the messages whole.
     detail: Option<Detail>,
@@ -53,10 +55,19 @@ impl MessageQueue {
         self.lock().caveats.clone()
     }
 
-    /// Forgets the page of an earlier command, and shortens the messages as the next page will.
+    /// Keeps the caveats so far for all later pages.
+    pub(crate) fn pin_caveats(&self) {
+        let mut messages = self.lock();
+        messages.pinned_count = messages.caveats.len();
+    }
+
+    /// Forgets the page and the caveats of an earlier command, and shortens the messages as the
+    /// next page will.
     pub(crate) fn begin_page(&self, detail: Detail) {
         let mut messages = self.lock();
         messages.page.clear();
+        let pinned_count = messages.pinned_count;
+        messages.caveats.truncate(pinned_count);
         messages.detail = Some(detail);
     }
 
@@ -71,9 +82,12 @@ impl MessageQueue {
         let detail = messages.detail.unwrap_or(Detail::Full);
         let mut new = Vec::new();
         for full in &messages.texts[messages.taken_count..] {
-            let text = detail.shorten(full.clone(), &messages.short_forms);
-            if !says(&messages.page, &text) {
-                new.push(text);
+            let text = |detail: Detail| detail.shorten(full.clone(), &messages.short_forms);
+            // A page may shorten its lists more than the notes do.
+            if !says(&messages.page, &text(detail))
+                && !says(&messages.page, &text(Detail::Overview))
+            {
+                new.push(text(detail));
             }
         }
         messages.taken_count = messages.texts.len();

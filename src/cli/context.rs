@@ -383,7 +383,8 @@ impl Context {
         read: impl FnOnce() -> Result<State>,
     ) -> Result<State> {
         let Some(kept) = &self.kept else { return read() };
-        let state = kept.state((path.to_owned(), input.at, input.shows_positions), read)?;
+        let state =
+            kept.state((path.to_owned(), input.at, input.shows_positions), &self.notes, read)?;
         require_known(state.image().log(), input.needs)?;
         Ok(state)
     }
@@ -395,7 +396,7 @@ impl Context {
         read: impl FnOnce() -> Vec<ServerProperties>,
     ) -> Vec<ServerProperties> {
         let Some(kept) = &self.kept else { return read() };
-        kept.server_properties((path.to_owned(), input.at), read)
+        kept.server_properties((path.to_owned(), input.at), &self.notes, read)
     }
 
     pub(crate) fn kept_assessment(
@@ -414,6 +415,6 @@ impl Context {
         let ignores_files = input.ignores_given_properties && !self.given_configs().is_empty();
         // The options cannot be compared, since they have room for states. Their text has them all.
         let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));
-        kept.assessment(key, read)
+        kept.assessment(key, &self.notes, read)
     }
 }

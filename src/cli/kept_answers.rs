@@ -2,8 +2,10 @@
 //! [`Reading`](crate::log::Reading), they outlive a change of the files, so that answers agree.
 
 use crate::answers::input::AssessedClusters;
+use crate::base::caveat::Caveat;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
+use crate::base::messages::MessageQueue;
 use crate::image::State;
 use crate::log::{Moment, ServerProperties};
 use std::collections::BTreeSet;
@@ -28,7 +30,15 @@ pub(crate) struct KeptAnswers {
 
 /// The first value and the latest one. Each may hold all nodes, so there is no room for more.
 #[derive(Debug)]
-struct Slots<K, V>(Mutex<Vec<(K, V)>>);
+struct Slots<K, V>(Mutex<Vec<Slot<K, V>>>);
+
+#[derive(Debug)]
+struct Slot<K, V> {
+    key: K,
+    value: V,
+    /// What was said about the inputs when it was read. Every answer from it says that again.
+    remarks: Vec<Caveat>,
+}
 
 impl<K, V> Default for Slots<K, V> {
     fn default() -> Self {
@@ -37,14 +47,14 @@ impl<K, V> Default for Slots<K, V> {
 }
 
 impl<K: PartialEq, V> Slots<K, V> {
-    fn lock(&self) -> MutexGuard<'_, Vec<(K, V)>> {
+    fn lock(&self) -> MutexGuard<'_, Vec<Slot<K, V>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn insert(&self, key: K, value: V) {
+    fn insert(&self, slot: Slot<K, V>) {
         let mut slots = self.lock();
         slots.truncate(1);
-        slots.push((key, value));
+        slots.push(slot);
     }
 }
 
@@ -77,29 +87,33 @@ impl KeptAnswers {
     pub(super) fn state(
         &self,
         key: (PathBuf, Option<Moment>, bool),
+        notes: &MessageQueue,
         read: impl FnOnce() -> Result<State, Error>,
     ) -> Result<State, Error> {
-        self.get_or_read(&self.states, key, |it| Some(it.clone()), read)
+        self.get_or_read(&self.states, key, notes, |it| Some(it.clone()), read)
     }
 
     pub(super) fn server_properties(
         &self,
         key: (PathBuf, Option<Moment>),
+        notes: &MessageQueue,
         read: impl FnOnce() -> Vec<ServerProperties>,
     ) -> Vec<ServerProperties> {
         let read = || Ok::<_, !>(read());
-        let Ok(files) = self.get_or_read(&self.server_properties, key, |it| Some(it.clone()), read);
+        let Ok(files) =
+            self.get_or_read(&self.server_properties, key, notes, |it| Some(it.clone()), read);
         files
     }
 
     pub(super) fn assessment<E>(
         &self,
         key: String,
+        notes: &MessageQueue,
         read: impl FnOnce() -> Result<AssessedClusters, E>,
     ) -> Result<AssessedClusters, E> {
         let mut is_new = false;
         let assessed =
-            self.get_or_read(&self.assessments, key, AssessedClusters::try_clone, || {
+            self.get_or_read(&self.assessments, key, notes, AssessedClusters::try_clone, || {
                 is_new = true;
                 self.diagnosed_at.get_or_init(Timestamp::now);
                 read().inspect(|assessed| self.note_log_dirs(assessed))
@@ -122,18 +136,21 @@ impl KeptAnswers {
         &self,
         slots: &Slots<K, V>,
         key: K,
+        notes: &MessageQueue,
         copy: impl Fn(&V) -> Option<V>,
         read: impl FnOnce() -> Result<V, E>,
     ) -> Result<V, E> {
-        let kept = slots.lock().iter().find(|(other, _)| *other == key).and_then(|it| copy(&it.1));
-        if let Some(value) = kept {
+        if let Some(slot) = slots.lock().iter().find(|slot| slot.key == key)
+            && let Some(value) = copy(&slot.value)
+        {
             self.was_used.store(true, Ordering::Relaxed);
+            slot.remarks.iter().for_each(|remark| notes.push_caveat(remark.clone()));
             return Ok(value);
         }
 
         let value = read()?;
         if let Some(copy) = copy(&value) {
-            slots.insert(key, copy);
+            slots.insert(Slot { key, value: copy, remarks: notes.caveats() });
         }
         Ok(value)
     }

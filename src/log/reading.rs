@@ -123,6 +123,10 @@ impl Reading {
         lock(&self.0.slots).retain(|slot| slot.is::<Slot<P>>());
     }
 
+    pub(crate) fn discard_part<P: Part>(&self) {
+        lock(&self.0.slots).retain(|slot| !slot.is::<Slot<P>>());
+    }
+
     pub(super) fn scans(&self) -> &ScanCache {
         &self.0.scans
     }

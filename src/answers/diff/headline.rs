@@ -100,7 +100,7 @@ impl DiffQuestion<'_, '_> {
         if !sentences.is_empty() {
             lines.push(sentences.join(" "));
         }
-        lines.extend(answer.describe_unrated());
+        lines.extend(answer.describe_unrated_below_headline());
         lines
     }
 

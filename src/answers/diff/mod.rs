@@ -268,10 +268,27 @@ impl DiffAnswer {
 
     /// Which changes have no rating, and what would give them one. Each item is a line.
     pub(crate) fn describe_unrated(&self) -> Vec<String> {
+        self.list_unrated(true)
+    }
+
+    /// The same below a headline, which counts them all. Only a part of them then needs a count.
+    fn describe_unrated_below_headline(&self) -> Vec<String> {
+        self.list_unrated(self.totals.unseen.unrated.count > 0 && !self.totals.unrated.is_empty())
+    }
+
+    fn list_unrated(&self, has_counts: bool) -> Vec<String> {
+        let introduce = |count: u64, singular, plural| {
+            if !has_counts {
+                return "Unrated: the risk depends on".to_owned();
+            }
+            let count = counted(Thousands(count), singular, plural);
+            format!("Unrated: {count} whose risk depends on")
+        };
+
         let unrated = &self.totals.unseen.unrated;
         let mut lines = Vec::new();
         if unrated.count > 0 && !self.has_reason(CaveatCode::UnknownConfigs) {
-            let lead = self.introduce_unrated(unrated.count, "change", "changes");
+            let lead = introduce(unrated.count, "change", "changes");
             let configs = unrated.configs.of_level();
             let keys = join_and(configs.to_merged().keys());
             let mut line = format!("{lead} the nodes' {keys}.");
@@ -281,18 +298,15 @@ impl DiffAnswer {
             }
             lines.push(line);
         }
-        lines.extend(self.describe_uncounted());
+        if !self.totals.unrated.is_empty() {
+            let lead = introduce(self.totals.unrated_object_count(), "object", "objects");
+            lines.push(format!("{lead} {}.", self.describe_cause_of_uncounted()));
+        }
         lines
     }
 
-    fn describe_uncounted(&self) -> Option<String> {
-        let totals = &self.totals;
-        if totals.unrated.is_empty() {
-            return None;
-        }
-
-        let lead = self.introduce_unrated(totals.unrated_object_count(), "object", "objects");
-        let cause = if totals.are_unrated_only_by_masks() {
+    fn describe_cause_of_uncounted(&self) -> &'static str {
+        if self.totals.are_unrated_only_by_masks() {
             "masked values. Compare unmasked files instead"
         } else if self.has_unknown_past && self.has_reason(CaveatCode::UnknownPast) {
             "unknown values before the oldest snapshot"
@@ -303,16 +317,7 @@ impl DiffAnswer {
             "the brokers' static configs"
         } else {
             "the brokers' static configs. Include a broker's server.properties for both states"
-        };
-        Some(format!("{lead} {cause}."))
-    }
-
-    /// The headline counts all unrated changes, so only a part of them needs a count.
-    fn introduce_unrated(&self, count: u64, singular: &str, plural: &str) -> String {
-        if self.totals.unseen.unrated.count == 0 || self.totals.unrated.is_empty() {
-            return "Unrated: the risk depends on".to_owned();
         }
-        format!("Unrated: {} whose risk depends on", counted(Thousands(count), singular, plural))
     }
 
     /// Whether a note says what would settle the unknown configs, so that no line has to.

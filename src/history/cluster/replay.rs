@@ -72,7 +72,7 @@ fn record(
     Some(pass.finish_with_observer())
 }
 
-struct KeptHistory {
+pub(in crate::history) struct KeptHistory {
     state: State,
     history: Arc<ClusterHistory>,
 }
@@ -82,7 +82,7 @@ impl Part for KeptHistory {
 }
 
 #[derive(PartialEq)]
-struct HistoryKey {
+pub(in crate::history) struct HistoryKey {
     records: RecordsKey,
     cutoff: Option<Offset>,
     settings: RecorderSettings,

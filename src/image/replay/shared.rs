@@ -5,7 +5,7 @@
 //! only if even a full copy is small.
 
 use super::observer::{NoObserver, Observer};
-use super::state::{PausedPass, ReplayPass, State, chunk_end, total_bytes};
+use super::state::{PausedPass, ReplayPass, State, chunk_end};
 use crate::base::ids::Offset;
 use crate::image::{Image, Partition, Progress};
 use crate::log::Log;
@@ -243,7 +243,7 @@ impl<'a, O: Resumable> ReplayPass<'a, O> {
             None => end,
         };
         let (mut position, mut pass) = checkpoints.resume(log, observer, limit);
-        progress.set_total(total_bytes(log, position..log.batch_count()));
+        progress.set_total(log.size_of_batches(position..log.batch_count()));
         for stop in checkpoint_indexes(log, position..limit, pass.observer()) {
             pass.read_in_chunks(position..stop, progress).then_some(())?;
             checkpoints.save(stop, &mut pass);

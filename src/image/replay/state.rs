@@ -345,7 +345,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         progress: &dyn Progress,
     ) -> bool {
         if batches.start == 0 {
-            progress.set_total(total_bytes(self.log, 0..self.log.batch_count()));
+            progress.set_total(self.log.size_of_batches(0..self.log.batch_count()));
         }
         self.read_in_chunks(batches, progress)
     }
@@ -363,7 +363,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
             let chunk = index..end.min(chunk_end(log, index, self.observer.event_filter()));
             index = chunk.end;
             self.read_batches(chunk.clone());
-            if !progress.advance(total_bytes(log, chunk)) {
+            if !progress.advance(log.size_of_batches(chunk)) {
                 return false;
             }
         }
@@ -492,11 +492,6 @@ pub(super) fn chunk_end(log: &Log, index: usize, events: EventFilter) -> usize {
         SNAPSHOT_CHUNK_BATCHES
     };
     log.skip_folded_batches(index, count)
-}
-
-/// The total size of the batches in bytes.
-pub(crate) fn total_bytes(log: &Log, batches: Range<usize>) -> usize {
-    log.folded_batches_in(batches).map(|batch| batch.size_with_folded() as usize).sum()
 }
 
 fn snapshot_provenance(log: &Log) -> Option<Provenance> {

@@ -3,7 +3,7 @@
 use super::ChangeList;
 use crate::base::ids::Offset;
 use crate::image::replay::observer::{NoObserver, Observer};
-use crate::image::replay::state::{PausedPass, State, total_bytes};
+use crate::image::replay::state::{PausedPass, State};
 use crate::image::{Change, PartialChange, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;
@@ -124,7 +124,7 @@ impl ReplayCache {
         let stops = [base].into_iter().chain(before).chain([to]);
         let mut stops: Vec<usize> = stops.filter(|stop| position < *stop && *stop <= to).collect();
         stops.sort_unstable();
-        progress.set_total(total_bytes(&self.log, position..to));
+        progress.set_total(self.log.size_of_batches(position..to));
         for stop in stops {
             let mut pass = paused.resume(&self.log, NoObserver);
             pass.read_in_chunks(position..stop, progress).then_some(())?;

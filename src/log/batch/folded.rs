@@ -70,6 +70,11 @@ impl Log {
         self.folded_batches_in(start.max(indexes.start)..indexes.end)
     }
 
+    /// The size of the batches with these indexes, in bytes.
+    pub(crate) fn size_of_batches(&self, indexes: Range<usize>) -> usize {
+        self.batch_table.byte_count(indexes.start..indexes.end.min(self.batch_count()))
+    }
+
     /// The index that comes `count` batches after `index`, where an idle run counts as one.
     pub(crate) fn skip_folded_batches(&self, index: usize, count: usize) -> usize {
         self.batch_table.skip_entries(index, count)

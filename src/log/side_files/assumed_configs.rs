@@ -31,6 +31,10 @@ impl AssumedConfigs {
         used.entry(key).or_insert_with(|| value.to_owned());
     }
 
+    pub(crate) fn forget_used(&self) {
+        self.used.lock().unwrap_or_else(PoisonError::into_inner).clear();
+    }
+
     /// Those that were needed so far, as `KEY=VALUE`.
     pub(crate) fn used(&self) -> Vec<String> {
         let used = self.used.lock().unwrap_or_else(PoisonError::into_inner);

@@ -133,6 +133,30 @@ fn batch_entry_takes_40_bytes() {
 }
 
 #[test]
+fn every_range_of_batches_has_the_size_of_its_members() {
+    let values = |offset| if offset % 7 == 0 { &[1, 20, 0, 0, 0] } else { NO_OP };
+    let log = open_segment(Vec::from_iter(
+        (0..16).flat_map(|offset| batch(offset, 1, &[values(offset)])),
+    ));
+    assert!(log.folded_batches().count() < 16);
+
+    for (start, end) in itertools::iproduct!(0..18, 0..18) {
+        let batches = Vec::from_iter((start..end).filter_map(|index| log.batch(index)));
+        let size: usize = batches.iter().map(|batch| batch.bytes().len()).sum();
+        assert_eq!(log.size_of_batches(start..end), size, "{start}..{end}");
+
+        let positions = log.batches_in(start..end).map(|batch| batch.position());
+        assert!(positions.eq(batches.iter().map(|it| it.position())), "{start}..{end}");
+    }
+}
+
+#[test]
+fn another_record_of_the_same_size_is_not_idle() {
+    let log = open_segment([batch(0, 1, &[NO_OP]), batch(1, 1, &[&[1, 99, 0, 7]])].concat());
+    assert_eq!(Vec::from_iter(log.batches().map(|batch| batch.is_idle())), [true, false]);
+}
+
+#[test]
 fn header_fields_are_parsed() {
     let header = BatchHeader::parse(&FOOTER_BATCH).unwrap();
     assert_eq!(header.base_offset, Offset(10));

@@ -162,7 +162,7 @@ impl Outage<'_> {
         if self.includes_fenced_replica_of_offline_partition() {
             harm.clauses.push("an offline partition would lose a replica that it may need".into());
             let summary = "the metadata does not show which replica of an offline partition has \
-                its messages. Keep this one until the partition has a leader again";
+                its messages. Keep every replica until the partition has a leader again";
             harm.add_doubt(CaveatCode::NotRead, summary);
         }
     }

@@ -92,6 +92,21 @@ fn an_audit_names_ignored_examples_and_counts_many() {
 }
 
 #[test]
+fn a_list_that_a_page_has_shortened_is_no_note_too() {
+    let temp = folder_with_node();
+    write_examples(temp.path(), 7);
+    let run = kraftlens(["preflight", arg(temp.path()), "4.4"]);
+    assert_eq!(run.out.matches("example-1.properties").count(), 1, "{}", run.out);
+    assert!(!run.err.contains("example-1.properties"), "{}", run.err);
+}
+
+#[test]
+fn a_report_counts_its_unrated_changes_since_no_headline_does() {
+    let report = kraftlens(["report", "sample-snapshots/aged/kept", "--out=-"]).out;
+    assert!(report.contains("Unrated: 33 objects whose risk depends on"));
+}
+
+#[test]
 fn a_note_on_skipped_schemas_is_whole_with_verbose_and_in_json() {
     let temp = tempfile::tempdir().unwrap();
     let schemas = project().join("src/record/schema/metadata.json");

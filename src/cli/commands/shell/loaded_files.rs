@@ -1,6 +1,7 @@
 //! The files as a shell has read them. It answers from these even after they have changed.
 
 use super::watched_files::WatchedFiles;
+use crate::base::caveat::Caveat;
 use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::cli::args::contradictions::StateCaveats;
@@ -28,6 +29,8 @@ pub(super) struct LoadedFiles {
     pub(super) kept: Option<Arc<KeptAnswers>>,
     /// The nodes whose topics have other configs than those of the state.
     pub(super) other_configs: OnceCell<Vec<OtherConfigs>>,
+    /// What was said about the inputs when they were read.
+    pub(super) remarks: Vec<Caveat>,
     files: WatchedFiles,
 }
 
@@ -57,7 +60,11 @@ impl LoadedFiles {
         let state = StateWithPages::new((state, configs), |(state, configs)| {
             PageSources::for_all_objects(state, configs)
         });
-        Ok((Self { state, kept: ctx.kept, other_configs: OnceCell::new(), files }, caveats))
+        let remarks = ctx.notes.caveats();
+        Ok((
+            Self { state, kept: ctx.kept, other_configs: OnceCell::new(), remarks, files },
+            caveats,
+        ))
     }
 
     pub(super) fn state(&self) -> &State {

@@ -75,6 +75,8 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
         ctx.archives.set_interactive();
     }
     if !args.compat {
+        // These are about the options of the shell, which every line has.
+        ctx.notes.pin_caveats();
         let path = input_path::resolve(path);
         let (loaded, caveats) = LoadedFiles::new(&path, tokens.is_empty(), ctx)?;
         let mut shell = NativeShell::new(path, ctx.clone(), loaded);

@@ -257,8 +257,10 @@ impl NativeShell {
         if changes.is_some() || has_own_assumptions {
             ctx.forget_found_inputs();
         }
-        // A history also depends on the partition directories, which its key does not cover.
-        if changes.is_some() {
+        // A history also depends on the partition directories, which its key does not cover. And
+        // nothing that is kept says which assumptions it has needed.
+        ctx.assumed_configs.forget_used();
+        if changes.is_some() || !ctx.assumed_configs.is_empty() {
             ctx.reading.discard_all_but::<UndoneRecords>();
         }
         let when = line.command.as_ref().and_then(Command::at);
@@ -294,8 +296,10 @@ impl NativeShell {
         console: &mut Console<'_>,
     ) -> LineResult {
         let usage = KeptUsage::of(command);
-        let reads_like_shell =
-            ctx.flags == self.ctx.flags && ctx.at == self.ctx.at && ctx.max_age_ms.is_none();
+        let reads_like_shell = ctx.flags == self.ctx.flags
+            && ctx.at == self.ctx.at
+            && ctx.max_age_ms.is_none()
+            && ctx.assumed_configs.is_empty();
 
         // The state and the first diagnosis have to be from the same files.
         let is_first_diagnosis = usage == KeptUsage::Assessment && !self.loaded.has_assessment();
@@ -359,6 +363,9 @@ impl NativeShell {
         let reread = (!ctx.reads_same_state(&self.ctx))
             .then(|| ctx.read_unchecked_state(&self.path, input))
             .transpose()?;
+        if reread.is_none() {
+            ctx.queue_remarks(self.loaded.remarks.clone());
+        }
         let state = reread.as_ref().unwrap_or(self.loaded.state());
         require_known(state.image().log(), command.needs())?;
         let mut caveats =

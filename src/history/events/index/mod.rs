@@ -10,6 +10,7 @@ use super::effects::shared_outages::AbsentReplica;
 use super::partitions::PartitionTransition;
 use crate::base::ids::{Offset, Uuid};
 use crate::diff::{Selection, SelectionTerm};
+use crate::history::cluster::replay::KeptHistory;
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Focus, HistoryOptions, Interval,
     IntervalKind, PartitionEffects, PointInTime, TopicChange,
@@ -169,6 +170,8 @@ impl HistoryIndex {
             return Some((index, None));
         }
 
+        // An index has a history of its own, and one is enough to keep.
+        log.reading().discard_part::<KeptHistory>();
         let mut recorder = HistoryRecorder::new(log, options.clone());
         recorder.index_entries = Some(IndexEntries::default());
         recorder.focus = focus;

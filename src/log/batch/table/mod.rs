@@ -7,6 +7,7 @@ pub(crate) mod secret_changes;
 pub(crate) mod transactions;
 
 use super::entry::BatchEntry;
+use super::idle::IDLE_BATCH_SIZE;
 use crate::base::ids::{Offset, Position};
 use chunked_list::ChunkedList;
 use std::ops::{Range, RangeInclusive};
@@ -124,6 +125,20 @@ impl BatchTable {
         batches: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = &BatchEntry> + Clone {
         self.entries.range(self.entry_indexes(batches))
+    }
+
+    /// The size of these batches in their files.
+    pub(crate) fn byte_count(&self, batches: Range<usize>) -> usize {
+        if batches.is_empty() {
+            return 0;
+        }
+
+        // Only a run can reach beyond them.
+        let before = batches.start.saturating_sub(self.locate(batches.start).1.start);
+        let after = self.locate(batches.end.saturating_sub(1)).1.end.saturating_sub(batches.end);
+        let outside = before.saturating_add(after).saturating_mul(IDLE_BATCH_SIZE);
+        let lengths = self.entries(batches).map(|entry| entry.length as usize);
+        lengths.fold(0, usize::saturating_add).saturating_sub(outside)
     }
 
     /// The index of the first batch that is `count` entries after the batch at `index`.

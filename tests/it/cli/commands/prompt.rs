@@ -10,6 +10,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Stdio};
 
+const NODE: &str = "kafka-4.4.0-dynamic/controller-3001";
 const NOTICE: &str = "since the shell read the files";
 
 struct Prompt {
@@ -465,5 +466,56 @@ fn with_too_many_files_to_watch_a_kept_diagnosis_has_its_time() {
             let (_, notes) = prompt.run(line);
             assert!(!notes.contains("changed"), "{line}: {notes}");
         }
+    }
+}
+
+#[test]
+fn a_remark_on_the_options_of_one_line_is_on_no_later_page() {
+    let configs = tempfile::tempdir().unwrap();
+    let broker = samples().join("server-properties/broker-1.properties");
+    fs::copy(broker, configs.path().join("1.properties")).unwrap();
+    fs::write(configs.path().join("common.properties"), "num.io.threads=4\n").unwrap();
+    let with_configs = format!("history --from 234 --server-properties {}", arg(configs.path()));
+
+    let mut prompt = Prompt::open(&samples().join(NODE));
+    assert!(prompt.run(&with_configs).0.contains("common.properties"));
+    for line in ["history --from 234", "diff --from 230", "audit", "history -o json"] {
+        let (out, notes) = prompt.run(line);
+        assert!(!(out + &notes).contains("common.properties"), "{line}");
+    }
+    assert!(prompt.run(&with_configs).0.contains("common.properties"));
+}
+
+#[test]
+fn a_kept_diagnosis_keeps_its_remarks_and_a_fresh_one_has_its_own() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join(NODE), &dir.path().join("node"));
+    let example = dir.path().join("config/example.properties");
+    fs::create_dir(example.parent().unwrap()).unwrap();
+    let lines = "node.id=1\nprocess.roles=broker\nlog.dirs=/tmp/kraft-broker-logs\n";
+    fs::write(&example, lines).unwrap();
+
+    let mut prompt = Prompt::open(dir.path());
+    for line in ["info -o json", "info -o json", "audit"] {
+        assert!(prompt.run(line).0.contains("example.properties"), "{line}");
+    }
+    fs::remove_file(example).unwrap();
+    assert!(!prompt.run("verify").0.contains("example.properties"));
+}
+
+#[test]
+fn each_line_names_only_the_assumptions_that_it_needs() {
+    let path = samples().join(NODE);
+    let mut prompt = Prompt::with_args(&[arg(&path), "--assume=defaults"]);
+    for line in ["access", "diff --from 230 --fail-on high", "history --from 230", "info", "info"] {
+        let mut args = Vec::from_iter(line.split(' '));
+        args.extend([arg(&path), "--assume=defaults", "-ojson"]);
+        let assumed = |json: &str| {
+            serde_json::from_str::<serde_json::Value>(json).unwrap()["assumedConfigs"].clone()
+        };
+
+        let alone = assumed(&kraftlens(args).out);
+        assert_eq!(assumed(&prompt.run(&format!("{line} -ojson")).0), alone, "{line}");
+        assert!(line != "access" || alone.to_string().contains("super.users"), "{alone}");
     }
 }
