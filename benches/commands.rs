@@ -663,8 +663,15 @@ fn run(program: &str, path: &Path, command: &[&str]) -> f64 {
         .stderr(Stdio::null())
         .spawn()
         .unwrap();
-    while child.stdout.as_mut().is_some_and(|pipe| pipe.read(&mut buffer).unwrap() > 0) {}
-    assert!(matches!(child.wait().unwrap().code(), Some(0 | 1)), "{program} {command:?} failed");
+    let mut has_answered = false;
+    while child.stdout.as_mut().is_some_and(|pipe| pipe.read(&mut buffer).unwrap() > 0) {
+        has_answered = true;
+    }
+
+    // Status 2 is also that of an answer which depends on unseen configs.
+    let status = child.wait().unwrap().code();
+    let is_ok = matches!(status, Some(0 | 1)) || (status == Some(2) && has_answered);
+    assert!(is_ok, "{program} {command:?} failed");
     started.elapsed().as_secs_f64()
 }
 
