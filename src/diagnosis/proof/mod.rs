@@ -63,7 +63,7 @@ pub(crate) struct MissingProof {
     /// Its entry under "Not checked", unless another entry says the same.
     entry: Option<String>,
     /// The list in the cause or in the entry. The remedy is a step, and is never cut.
-    list: Option<ShortForm>,
+    list: Option<Box<ShortForm>>,
 }
 
 impl MissingProof {
@@ -87,16 +87,16 @@ impl MissingProof {
     }
 
     pub(crate) fn cause(&self, detail: Detail) -> String {
-        detail.shorten(self.cause.clone(), &self.list)
+        detail.shorten(self.cause.clone(), self.list.as_deref())
     }
 
     fn with_list(self, list: ShortForm) -> Self {
-        Self { list: Some(list), ..self }
+        Self { list: Some(Box::new(list)), ..self }
     }
 
     fn to_entry(&self) -> Option<NotChecked> {
         let entry = NotChecked::new(Unchecked::Proof(self.reason), self.entry.as_ref()?);
-        Some(entry.with_short_form(self.list.clone()))
+        Some(entry.with_short_form(self.list.as_deref().cloned()))
     }
 
     fn because(self, cause: String) -> Self {
