@@ -1,6 +1,6 @@
 //! The answer to a question about a history: its rows, and the unknowns that could change them.
 
-use super::doubts::notes;
+use super::doubts::{Doubts, notes};
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, shell_quote};
@@ -16,6 +16,11 @@ use crate::model::{Kind, Selector};
 use crate::query::table::{MatchCounts, Query, Row};
 
 const OFFLINE_TIME_NOTE: &str = "time spent offline is not included, so add --only offline";
+
+/// What the page says about its inputs. It has no headline, so all of that ends the page.
+pub(crate) fn doubts_about_inputs(caveats: &[Caveat], log: &Log) -> Doubts {
+    Doubts::of_inputs(caveats, log, false)
+}
 
 /// What is asked of a history.
 pub(crate) struct HistoryQuestion<'a> {

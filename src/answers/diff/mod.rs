@@ -16,7 +16,7 @@ mod unknown_risks;
 mod unseen_configs;
 
 pub(crate) use gate::{FailOn, Gate};
-pub(crate) use notes::Shown;
+pub(crate) use notes::{Shown, doubts_about_inputs};
 pub(crate) use plan::PlanAnswer;
 pub(crate) use preview::Preview;
 

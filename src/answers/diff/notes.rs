@@ -1,10 +1,13 @@
 //! The doubts that follow an answer, each unless the output has already stated it.
 
 use super::{DiffAnswer, DiffQuestion};
+use crate::answers::doubts::Doubts;
+use crate::base::answer::{Answer, AnswerStatus};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Detail, Thousands, counted};
 use crate::diff::Totals;
 use crate::evidence::describe_lost_records;
+use crate::log::Log;
 
 /// How much of an answer the output has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,4 +109,9 @@ impl DiffAnswer {
             _ => true,
         }
     }
+}
+
+/// What the page of this verdict says about its inputs. `log` is that of the second state.
+pub(crate) fn doubts_about_inputs(verdict: &Answer, caveats: &[Caveat], log: &Log) -> Doubts {
+    Doubts::of_inputs(caveats, log, verdict.status() == AnswerStatus::Clear)
 }

@@ -15,12 +15,6 @@ pub(crate) struct PlanAnswer {
     pub(crate) scope: Option<String>,
 }
 
-impl PlanAnswer {
-    pub(crate) fn is_pass(&self) -> bool {
-        self.verdict.status() == AnswerStatus::Clear
-    }
-}
-
 impl DiffQuestion<'_, '_> {
     /// It passes only if exactly the planned changes happened.
     pub(crate) fn answer_to_plan(&self, report: &PlanReport) -> PlanAnswer {

@@ -45,7 +45,7 @@ impl DoubtLines {
 impl Doubts {
     /// For a page whose other doubts are notes: what `caveats` say about its inputs, and the values
     /// of `--assume` that it has needed.
-    pub(crate) fn of_inputs(caveats: &[Caveat], log: &Log, is_of_pass: bool) -> Self {
+    pub(super) fn of_inputs(caveats: &[Caveat], log: &Log, is_of_pass: bool) -> Self {
         let mut doubts = Self { is_of_pass, ..Self::default() };
         doubts.add_caveats(caveats);
         doubts.add_assumed_values(log);

@@ -29,9 +29,7 @@ fn check_configs(cluster: &Cluster) -> Proven<()> {
     let doubt = MissingProof::new(UnknownReason::IgnoredConfigs);
     if !cluster.ignored_configs.is_empty() {
         let paths = Vec::from_iter(cluster.ignored_configs.iter().map(|file| file.path.display()));
-        // A remark or a note names them too.
-        let short = if paths.len() == 1 { "the ignored file" } else { "an ignored file" };
-        let list = ShortForm::equivalent(ShortForm::of_names(&paths).full(), short);
+        let list = ShortForm::of_examples(&paths);
         let entry = format!("whether a node runs with {}", list.full());
         return Err(doubt.listed_as(entry).with_list(list).settled_by(format!(
             "pass each node's file with --server-properties, or move away those that no node \

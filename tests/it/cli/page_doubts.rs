@@ -106,6 +106,13 @@ fn a_report_counts_its_unrated_changes_since_no_headline_does() {
     assert!(report.contains("Unrated: 33 objects whose risk depends on"));
 }
 
+/// Unlike a page in a terminal, it has no notes beside it.
+#[test]
+fn a_report_names_the_configs_that_it_has_ignored() {
+    let case = "tests/data/cases/elections/authorizer-refuses-votes";
+    assert!(kraftlens(["report", case, "--out=-"]).out.contains("admin-only.properties"));
+}
+
 #[test]
 fn a_note_on_skipped_schemas_is_whole_with_verbose_and_in_json() {
     let temp = tempfile::tempdir().unwrap();

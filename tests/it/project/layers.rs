@@ -120,7 +120,7 @@ const JUDGMENTS: [&str; 14] = [
     r#""Not checked: |"(The cluster state is|This answer may be) incomplete"#,
     r"\b(describe_first_steps|describe_next_step|count_by_severity)\(",
     r"\b(UpgradeStep|VariantVerdict|RangeSource)\b",
-    r"\bDoubts(::(new|default)| \{)|\.status\(\) == AnswerStatus::",
+    r"\bDoubts(::| \{)|\.status\(\) == AnswerStatus::",
     r"\bimpl (Assessment|Diagnosis|Plan|Cause)\b",
     r"\bSafety::|\bhas_majority\b|\.(loses_only_messages|lost_messages|describe_loss)\(",
     r#""(ignored|not read:|not shown:|not packed:|not compared:|The baseline accepts) "#,

@@ -135,7 +135,7 @@ impl Output<'_> {
     fn page(&self, run: &Run<'_>) -> Page {
         let lists_all = run.args.verbose > 0;
         let mut page = Page::default();
-        let [premises, closing_doubts] = run.doubts(self.answer.is_pass());
+        let [premises, closing_doubts] = run.doubts(&self.answer.verdict);
         run.add_first_lines(&self.answer.verdict, &mut page);
         page.add_doubts(premises);
 

@@ -10,8 +10,8 @@ mod query;
 mod script;
 mod text;
 
-use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate, Shown};
-use crate::answers::doubts::{DoubtLines, Doubts};
+use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate, Shown, doubts_about_inputs};
+use crate::answers::doubts::DoubtLines;
 use crate::base::answer::Answer;
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Defects, Severity};
@@ -334,9 +334,9 @@ impl Run<'_> {
     }
 
     /// The first and the last lines of a page on the unused files, and on `--assume`.
-    fn doubts(&self, is_pass: bool) -> [DoubtLines; 2] {
+    fn doubts(&self, verdict: &Answer) -> [DoubtLines; 2] {
         let log = self.inputs.after.state.image().log();
-        let doubts = Doubts::of_inputs(&self.inputs.input_caveats(), log, is_pass);
+        let doubts = doubts_about_inputs(verdict, &self.inputs.input_caveats(), log);
         let detail = Detail::from_verbose(self.args.verbose > 0);
         [doubts.first_lines(detail), doubts.last_lines(detail)]
     }

@@ -27,7 +27,7 @@ pub(super) fn print(
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     let mut head = Page::default();
-    let [premises, closing_doubts] = run.doubts(answer.is_pass());
+    let [premises, closing_doubts] = run.doubts(&answer.verdict);
     run.add_first_lines(&answer.verdict, &mut head);
     head.add_doubts(premises);
     if summary.is_none() && answer.has_rows() {

@@ -2,10 +2,10 @@
 
 use super::rows::{DocumentFooter, INTERVAL_CAVEAT_COLUMNS, begin_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown, table};
-use crate::answers::doubts::Doubts;
 use crate::answers::doubts::notes;
 use crate::answers::history::{
-    Findings, HistoryListing, HistoryQuestion, explain_lack_of_records, find_unapplied_records,
+    Findings, HistoryListing, HistoryQuestion, doubts_about_inputs, explain_lack_of_records,
+    find_unapplied_records,
 };
 use crate::base::answer::Conclusion;
 use crate::base::caveat::Caveat;
@@ -142,8 +142,7 @@ pub(super) fn run(
         _ if args.format == HistoryFormat::Markdown => report.print_markdown(console)?,
         _ => {
             let mut page = report.page(state_at_start, console.is_terminal);
-            // It has no headline for any doubt to follow.
-            let doubts = Doubts::of_inputs(&of_inputs, &log, false);
+            let doubts = doubts_about_inputs(&of_inputs, &log);
             page.add_closing_doubts(doubts.last_lines(Detail::from_verbose(args.verbose)));
             ctx.show_answer(&page, console)?;
         }
