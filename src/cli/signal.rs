@@ -93,10 +93,10 @@ pub(super) fn install_crash_handlers() {
     use signal_hook::consts::{SIGABRT, SIGBUS};
     use signal_hook::low_level::register;
     // SAFETY: the handlers call dup(2), write(2), close(2), unlinkat(2), sigaction(2),
-    // nanosleep(2), _exit(2) and, when the browser runs, tcsetattr(3), which are safe in a signal
-    // handler: no allocation, no return into the code whose bytes are gone. Before tcsetattr
-    // crossterm takes a lock that is otherwise held only while the screen is taken or given back.
-    // What may be lost is output that is still in the buffer.
+    // nanosleep(2), clock_gettime(2), _exit(2) and, when the browser runs, tcsetattr(3), which are
+    // safe in a signal handler: no allocation, no return into the code whose bytes are gone. Before
+    // tcsetattr crossterm takes a lock that is otherwise held only while the screen is taken or
+    // given back. What may be lost is output that is still in the buffer.
     let installed = unsafe {
         [register(SIGBUS, exit_on_truncated_input), register(SIGABRT, restore_terminal_on_abort)]
     };
@@ -132,8 +132,7 @@ fn exit_with_error(message: &[u8]) -> ! {
         }
     }
     park_threads_on_sigbus();
-    crate::tui::stop_drawing();
-    crate::tui::restore_terminal();
+    crate::tui::restore_terminal_before_exit();
     crate::export::try_remove_partial_files();
     progress::erase_before_exit();
     write_stderr(message);
@@ -160,7 +159,7 @@ fn park_threads_on_sigbus() {
 /// Anything printed before the abort vanishes with the alternate screen.
 fn restore_terminal_on_abort() {
     crate::export::try_remove_partial_files();
-    if crate::tui::restore_terminal() {
+    if crate::tui::restore_terminal_before_exit() {
         write_stderr(ABORTED_MESSAGE);
     }
     exit_by_signal(signal_hook::consts::SIGABRT);

@@ -22,8 +22,8 @@ mod tests;
 
 pub(crate) use data::inputs::ReadOptions;
 pub use headless::{FuzzDriver, HeadlessApp};
+pub(crate) use terminal::restore_terminal_before_exit;
 pub(crate) use terminal::signals::{exit_by_signal, is_init_process};
-pub(crate) use terminal::{restore_terminal, stop_drawing};
 pub(crate) use theme::Theme;
 
 use crate::base::error::{Error, ErrorKind};

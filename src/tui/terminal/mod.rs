@@ -25,6 +25,8 @@ use std::time::{Duration, Instant};
 const WHEEL_LINES: isize = 3;
 /// Two clicks on one cell within this time are a double click.
 const DOUBLE_CLICK_TIME: Duration = Duration::from_millis(400);
+/// How long an exit waits for a frame in flight. Long enough for a busy machine.
+const FRAME_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The screen, taken from the shell until it is dropped.
 pub(super) struct TerminalSession(Terminal<CrosstermBackend<Stdout>>);
@@ -117,16 +119,18 @@ static IS_DRAWING: AtomicBool = AtomicBool::new(false);
 /// Whether drawing has stopped permanently.
 static IS_DRAWING_STOPPED: AtomicBool = AtomicBool::new(false);
 
-/// Stops drawing, and waits briefly for a frame in flight so that it cannot garble the next
-/// message. Safe in a signal handler, even on the drawing thread.
-pub(crate) fn stop_drawing() {
+/// Gives the screen back for good, from any thread, and returns whether it was taken. Safe in a
+/// signal handler.
+///
+/// A frame in flight would land on the shell's screen and hide its cursor, so it may finish first.
+/// The wait is bounded, because this may have interrupted that very frame.
+pub(crate) fn restore_terminal_before_exit() -> bool {
     IS_DRAWING_STOPPED.store(true, Ordering::SeqCst);
-    for _ in 0..30 {
-        if !IS_DRAWING.load(Ordering::SeqCst) {
-            return;
-        }
+    let deadline = Instant::now() + FRAME_TIMEOUT;
+    while IS_DRAWING.load(Ordering::SeqCst) && Instant::now() < deadline {
         std::thread::sleep(Duration::from_millis(10));
     }
+    restore_terminal()
 }
 
 fn enter_full_screen() -> io::Result<Terminal<CrosstermBackend<Stdout>>> {
@@ -154,7 +158,7 @@ fn flush_and_restore() {
 
 /// Restores the terminal if needed, and returns whether it was. Safe in a signal handler: only
 /// `tcsetattr` takes a lock, which is otherwise held just while the mode changes.
-pub(crate) fn restore_terminal() -> bool {
+fn restore_terminal() -> bool {
     use std::os::fd::AsFd as _;
     /// The end of a sequence that was cut, pasting, mouse, styles, the shell's own screen, the
     /// cursor.

@@ -31,7 +31,7 @@ pub(crate) fn spawn_listener(events: Sender<Event>) -> io::Result<()> {
                 if is_delivered {
                     std::thread::sleep(EXIT_TIMEOUT);
                 }
-                terminal::restore_terminal();
+                terminal::restore_terminal_before_exit();
                 exit_by_signal(signal);
             }
         }
