@@ -221,7 +221,10 @@ fn decoded(path: &Path) -> String {
         let mut text = String::new();
         let mut tar = tar::Archive::new(flate2::read::MultiGzDecoder::new(&*bytes));
         for mut member in tar.entries().unwrap().map(Result::unwrap) {
-            let mut content = member.path_bytes().into_owned();
+            let mut header = member.header().clone();
+            header.set_mtime(0);
+            header.set_cksum();
+            let mut content = [header.as_bytes(), &*member.path_bytes()].concat();
             member.read_to_end(&mut content).unwrap();
             text.extend(content.into_iter().map(char::from));
         }

@@ -89,12 +89,15 @@ fn write_node(node: &Path, seed: usize, secret: &str) {
     fs::write(path, segment).unwrap();
 }
 
-/// Without the time at which it was made.
+/// Without the time at which it was made. That time also changes the compressed size of a bundle,
+/// whose headers and contents are compared instead.
 fn timeless(output: &str) -> String {
     static NOW: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"20[2-9][0-9]-[0-9]{2}-[0-9]{2}[T ][0-9:.]+|\b[12][0-9]{12}\b").unwrap()
     });
-    NOW.replace_all(output, "").into_owned()
+    static BUNDLE_SIZE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?m)^(Packed .* into .*) \([0-9.]+ KiB\)").unwrap());
+    BUNDLE_SIZE.replace_all(&NOW.replace_all(output, ""), "$1").into_owned()
 }
 
 /// `observe` returns outputs, each with how it was made. Both secrets are written to one place.
