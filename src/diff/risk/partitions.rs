@@ -19,6 +19,7 @@ use crate::model::known::{Known, KnownPartition, KnownState, NotKnown};
 use crate::model::{FieldChange, Id};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// The field that stands for an unclean election from which the partition has recovered. It is
 /// selected with the recovery state.
@@ -98,9 +99,10 @@ impl RiskAssessor<'_> {
         {
             rated = rated.and(self.assess_directories(old, new, found));
         }
-        if let Some(old) = old
-            && (differs("replicas") || differs("removingReplicas"))
-        {
+        let Some(old) = old else { return rated };
+        if self.after.stand_ins().replication_factors.contains(&topic) {
+            self.assess_unseen_replica_count(old.target_replicas()?.len(), found);
+        } else if differs("replicas") || differs("removingReplicas") {
             rated = rated.and(self.assess_replicas(old, new, same_topic.is_some(), found));
         }
         rated
@@ -328,16 +330,37 @@ impl RiskAssessor<'_> {
     /// For the preview of a topic that gets a replication factor which no input shows.
     fn assess_unseen_replication_factor(&self, found: &mut RiskList) -> Known<()> {
         if self.has_brokers_for_safe_topic()? {
-            let configs = self.configs_after.effective();
-            let factors = configs.get_for_new_topics(DEFAULT_REPLICATION_FACTOR);
             let premise = Premise::new(
-                Config::any(factors.map(|it| it.map_among([1, 3], |factor| *factor == 1))),
+                self.is_default_replication_factor_in(1..2),
                 "the nodes' default.replication.factor is 1",
                 "the nodes' default.replication.factor is above 1",
             );
             found.add_where(&premise, R::SingleReplica);
         }
         Ok(())
+    }
+
+    /// The same for a partition of such a topic, if it replaces one with `former` replicas.
+    fn assess_unseen_replica_count(&self, former: usize, found: &mut RiskList) {
+        let ranges = [
+            (1..former.min(MIN_SAFE_COPIES), R::ReplicasReduced),
+            (MIN_SAFE_COPIES..former, R::ReplicationLowered),
+        ];
+        for (factors, code) in ranges {
+            let premise = Premise::new(
+                self.is_default_replication_factor_in(factors),
+                "the nodes' default.replication.factor is that low",
+                "the nodes' default.replication.factor is higher",
+            );
+            found.add_where(&premise, code);
+        }
+    }
+
+    fn is_default_replication_factor_in(&self, range: Range<usize>) -> Config<bool> {
+        let configs = self.configs_after.effective();
+        let is_within = |factor: &i32| usize::try_from(*factor).is_ok_and(|it| range.contains(&it));
+        let factors = configs.get_for_new_topics(DEFAULT_REPLICATION_FACTOR);
+        Config::any(factors.map(|it| it.map_among([1, 3, i32::MAX], is_within)))
     }
 
     /// Any replica may become the leader, and then applies its own broker's default.

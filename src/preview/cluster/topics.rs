@@ -7,15 +7,17 @@ use super::{Cluster, stand_in_id};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted};
 use crate::diff::expect::Assignment;
-use crate::image::{BrokerState, ConfigResource, Image};
+use crate::image::{BrokerState, ConfigResource, Image, PartitionView, Topic};
 use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::features::ELR_VERSION;
 use crate::kafka::releases::Release;
 use crate::kafka::{is_legal_topic_name, levels};
 use crate::model::Id;
-use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::availability::{inherited_min_isr, topic_min_isr};
 use crate::model::effective_configs::keys::{
     CLEANUP_POLICY, DEFAULT_REPLICATION_FACTOR, Key, MIN_ISR, NUM_PARTITIONS,
 };
+use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
 use crate::preview::request::{Layout, NewPartitions, NewTopic, TopicPattern};
 use crate::preview::{PreviewError, Stop, refuse};
 use crate::record::{RecordBuilder, record};
@@ -358,6 +360,10 @@ impl Cluster<'_> {
             let directory = |id: &i32| kept.get(id).copied().unwrap_or(self.brokers.directory(*id));
             change = change.set("Directories", replicas.iter().map(directory).collect_vec());
         }
+        if image.features().level(ELR_VERSION) > 0 {
+            change =
+                change.set("EligibleLeaderReplicas", self.final_elr(topic, &old, replicas, &isr));
+        }
         let is_in_place = !partition.is_reassigning() && old.replicas.iter().eq(replicas.clone());
 
         self.names_log_dirs |= assignment.names_log_dirs;
@@ -366,6 +372,29 @@ impl Cluster<'_> {
             self.apply(&change.set("Isr", isr))?;
         }
         Ok(())
+    }
+
+    /// If a reassignment ends below min ISR, even the brokers that it removes stay in the ELR.
+    // Kafka: PartitionChangeBuilder.maybePopulateTargetElr. getTopicEffectiveMinIsr caps the minimum
+    // at the replicas of partition 0, which has its old and its new ones while it moves.
+    fn final_elr(
+        &self,
+        topic: &Topic,
+        old: &PartitionView<'_>,
+        replicas: &[i32],
+        isr: &[i32],
+    ) -> Vec<i32> {
+        let first = self.first.topics().by_id(topic.id()).and_then(|topic| topic.partition(0));
+        let cap = match first {
+            Some(first) if old.partition.id() != 0 => first.replica_count(),
+            _ => old.replicas.iter().chain(replicas.iter().copied()).unique().count(),
+        };
+        let min_isr = topic_min_isr(self.image(), topic)
+            .unwrap_or_else(|| inherited_min_isr(&self.configs(), NO_NODE).0);
+        if isr.len() >= usize::try_from(min_isr).unwrap_or(0).min(cap) {
+            return Vec::new();
+        }
+        old.elr.iter().chain(old.isr.iter()).filter(|id| !isr.contains(id)).unique().collect()
     }
 }
 

@@ -325,6 +325,36 @@ fn a_default_size_is_used_only_if_it_is_known() {
 }
 
 #[test]
+fn a_recreated_topic_may_lose_replicas_to_the_default() {
+    let script = "kafka-topics --delete --topic ledger\nkafka-topics --create --topic ledger";
+    let lost = |options: &[&str]| {
+        let document = Cluster::new().json(script, options);
+        let mut risks = items(&document["changes"]).iter().flat_map(|it| items(&it["risks"]));
+        risks.find(|risk| risk["code"] == "replicas-lost").map(|risk| risk["condition"].is_string())
+    };
+    assert_eq!(lost(&[]), Some(true));
+    assert!(lost(&["--assume=default.replication.factor=2"]).is_some());
+    assert_eq!(lost(&["--assume=default.replication.factor=3"]), None);
+}
+
+#[test]
+fn the_elr_after_a_reassignment_depends_on_min_isr() {
+    let plan = r#"{"version":1,"partitions":[{"topic":"ledger","partition":1,"replicas":[1,2]}]}"#;
+    let elr = |level: i16, min_isr: &str| {
+        let records = [
+            feature("eligible.leader.replicas.version", level),
+            config(4, "", "min.insync.replicas", Some(min_isr)),
+        ];
+        let document = Cluster::with(KAFKA_4_1, &records).json(plan, &[]);
+        let mut fields = items(&document["changes"][0]["fields"]).iter();
+        fields.find(|field| field["name"] == "elr").map(|field| field["after"].to_string())
+    };
+    assert_eq!(elr(1, "3").as_deref(), Some("[3]"));
+    assert_eq!(elr(1, "2"), None);
+    assert_eq!(elr(0, "3"), None);
+}
+
+#[test]
 fn a_password_is_never_shown_and_cannot_be_guessed() {
     let cluster = Cluster::new();
     let after = cluster.after(&[scram("alice", 2, 3, 4096)]);

@@ -98,6 +98,13 @@ fn reassignment_is_rated_as_it_ends() {
 }
 
 #[test]
+fn reassignment_below_min_isr_leaves_the_old_replica_in_the_elr() {
+    let preview = Recording::open("reassignment-below-min-isr").assert_previewed(0);
+    let mut fields = items(&preview["changes"][0]["fields"]).iter();
+    assert_eq!(fields.find(|it| it["name"] == "elr").unwrap()["after"], serde_json::json!([6]));
+}
+
+#[test]
 fn unset_config_can_be_deleted() {
     Recording::open("unset-config-deleted").assert_previewed(0);
 }
