@@ -208,7 +208,7 @@ fn run_checks(
     progress: &dyn Progress,
 ) -> Option<Diagnosis> {
     // The rules come first, because a refused configuration is a condition of a start.
-    let (audit, replayed) = audit_best_node(cluster, options, progress)?;
+    let (mut audit, replayed) = audit_best_node(cluster, options, progress)?;
     let of_rules = rule_causes::check_rules(cluster, &audit, options);
     let too_new = TooNewRecord::find(cluster, &options.audit_options.overrides);
     let release = options.audit_options.overrides.active_controller_release;
@@ -278,12 +278,12 @@ fn run_checks(
     let mut diagnosis = Diagnosis {
         situation,
         broken_by: cluster.find_break().or_else(|| audit.state.find_break()),
-        operations: audit.operations.clone(),
+        operations: std::mem::take(&mut audit.operations),
         running_nodes_summary: describe_running_nodes(cluster),
         causes,
         disproved: Vec::new(),
         not_checked,
-        unseen_by_rule: audit.unseen_by_rule.clone(),
+        unseen_by_rule: std::mem::take(&mut audit.unseen_by_rule),
         unchecked_data_lines: not_checked::describe_unchecked_data(cluster),
         assumed_join: cluster.describe_assumed_join(),
         outcome,

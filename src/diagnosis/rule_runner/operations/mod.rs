@@ -91,7 +91,7 @@ pub enum OperationKind {
     /// Partitions are being moved. Those that wait for a broker that is down are listed separately.
     Reassignment {
         /// As in the intervals of `history`.
-        moved: Reassignment,
+        moved: Box<Reassignment>,
         /// The brokers that they wait for, and that are down and not restarting.
         blocked_by: Vec<i32>,
     },

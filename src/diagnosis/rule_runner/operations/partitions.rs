@@ -44,7 +44,7 @@ pub(super) fn find_reassignments(context: &Context<'_>, of_brokers: &Operations)
 
     let to_operation = |group: ReassignmentGroup| {
         let blocked_by = group.blocked_by.into_iter().collect();
-        let kind = OperationKind::Reassignment { moved: group.moved, blocked_by };
+        let kind = OperationKind::Reassignment { moved: Box::new(group.moved), blocked_by };
         Operation::new(kind, group.first_record?, context)
     };
     [moving, blocked].into_iter().filter_map(to_operation).collect()

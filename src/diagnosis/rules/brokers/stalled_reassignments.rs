@@ -94,7 +94,7 @@ fn list_partitions(partitions: &[(&str, i32)]) -> ShortForm {
 pub(super) fn find_stalled<'a>(context: &'a Context<'_>) -> Option<(&'a Reassignment, &'a [i32])> {
     context.operations.iter().find_map(|operation| match &operation.kind {
         OperationKind::Reassignment { moved, blocked_by } if operation.is_stuck() => {
-            Some((moved, &blocked_by[..]))
+            Some((&**moved, &blocked_by[..]))
         }
         _ => None,
     })

@@ -82,11 +82,39 @@ impl WhyUnseen {
     }
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct UnseenKey {
-    nodes: BTreeMap<i32, WhyUnseen>,
+    name: &'static str,
+    /// The node with the lowest ID. Most guesses have no other, and so allocate no map.
+    first_node: (i32, WhyUnseen),
+    other_nodes: BTreeMap<i32, WhyUnseen>,
     /// The likeliest value, if `--assume` takes it.
     suggestion: Option<Arc<str>>,
+}
+
+impl UnseenKey {
+    fn nodes(&self) -> impl Iterator<Item = (&i32, &WhyUnseen)> {
+        std::iter::once((&self.first_node.0, &self.first_node.1)).chain(&self.other_nodes)
+    }
+
+    fn reasons_mut(&mut self) -> impl Iterator<Item = &mut WhyUnseen> {
+        std::iter::once(&mut self.first_node.1).chain(self.other_nodes.values_mut())
+    }
+
+    /// A node keeps the reason that it has.
+    fn merge(&mut self, other: &Self) {
+        if self.suggestion.is_none() {
+            self.suggestion.clone_from(&other.suggestion);
+        }
+        for (&node, why) in other.nodes() {
+            if node < self.first_node.0 {
+                let former = std::mem::replace(&mut self.first_node, (node, why.clone()));
+                self.other_nodes.extend([former]);
+            } else if node > self.first_node.0 {
+                self.other_nodes.entry(node).or_insert_with(|| why.clone());
+            }
+        }
+    }
 }
 
 /// The configs that were read without being known, by key and node.
@@ -94,7 +122,8 @@ struct UnseenKey {
 /// Keep one for each finding, or for whatever else can change the status, and merge those that do.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct UnseenConfigs {
-    keys: BTreeMap<&'static str, UnseenKey>,
+    /// Sorted by name. Every guess has such a list, mostly of one key, for which a map is too large.
+    keys: Vec<UnseenKey>,
 }
 
 impl UnseenConfigs {
@@ -104,9 +133,13 @@ impl UnseenConfigs {
         why: WhyUnseen,
         suggestion: Option<&str>,
     ) -> Self {
-        let nodes = BTreeMap::from([(node, why)]);
-        let unseen = UnseenKey { nodes, suggestion: suggestion.map(Arc::from) };
-        Self { keys: BTreeMap::from([(key, unseen)]) }
+        let unseen = UnseenKey {
+            name: key,
+            first_node: (node, why),
+            other_nodes: BTreeMap::new(),
+            suggestion: suggestion.map(Arc::from),
+        };
+        Self { keys: vec![unseen] }
     }
 
     pub(super) fn of_file(node: i32, why: WhyUnseen) -> Self {
@@ -120,21 +153,18 @@ impl UnseenConfigs {
     /// For a period whose nodes need not be today's.
     #[must_use]
     pub(crate) fn without_nodes(mut self) -> Self {
-        for unseen in self.keys.values_mut() {
-            let first = std::mem::take(&mut unseen.nodes).into_values().next();
-            unseen.nodes.extend(first.map(|why| (NO_NODE, why)));
+        for unseen in &mut self.keys {
+            unseen.first_node.0 = NO_NODE;
+            unseen.other_nodes.clear();
         }
         self
     }
 
     pub(crate) fn merge(&mut self, other: &Self) {
-        for (key, unseen) in &other.keys {
-            let known = self.keys.entry(key).or_default();
-            if known.suggestion.is_none() {
-                known.suggestion.clone_from(&unseen.suggestion);
-            }
-            for (node, why) in &unseen.nodes {
-                known.nodes.entry(*node).or_insert_with(|| why.clone());
+        for unseen in &other.keys {
+            match self.keys.binary_search_by_key(&unseen.name, |known| known.name) {
+                Ok(index) => self.keys[index].merge(unseen),
+                Err(index) => self.keys.insert(index, unseen.clone()),
             }
         }
     }
@@ -142,7 +172,7 @@ impl UnseenConfigs {
     /// For a state in the past, to which the files that were passed do not apply.
     #[must_use]
     pub(crate) fn in_past(mut self) -> Self {
-        let reasons = self.keys.values_mut().flat_map(|unseen| unseen.nodes.values_mut());
+        let reasons = self.keys.iter_mut().flat_map(UnseenKey::reasons_mut);
         for why in reasons.filter(|why| why.lacks_source()) {
             *why = WhyUnseen::PastState;
         }
@@ -155,38 +185,42 @@ impl UnseenConfigs {
 
     /// The broker configs, each by its first synonym. `server.properties` stands for all of them.
     pub(crate) fn keys(&self) -> impl Iterator<Item = &'static str> {
-        self.keys.keys().copied()
+        self.keys.iter().map(|unseen| unseen.name)
+    }
+
+    fn has_key(&self, name: &str) -> bool {
+        self.keys().any(|key| key == name)
     }
 
     /// Whether all configs of a node were asked for, and not just some keys.
     pub(crate) fn has_whole_configs(&self) -> bool {
-        [ALL_KEYS, FILE_TEXT, SECTION].iter().any(|key| self.keys.contains_key(key))
+        [ALL_KEYS, FILE_TEXT, SECTION].iter().any(|key| self.has_key(key))
     }
 
     /// Whether each key has a value that `--assume` takes.
     pub(super) fn has_suggestions(&self) -> bool {
-        self.keys.values().all(|unseen| unseen.suggestion.is_some())
+        self.keys.iter().all(|unseen| unseen.suggestion.is_some())
     }
 
     pub(crate) fn retain_keys(&mut self, keep: impl Fn(&str) -> bool) {
-        self.keys.retain(|key, _| keep(key));
+        self.keys.retain(|unseen| keep(unseen.name));
     }
 
     /// Those whose IDs are known.
     pub(crate) fn nodes(&self) -> BTreeSet<i32> {
-        let ids = self.keys.values().flat_map(|unseen| unseen.nodes.keys().copied());
+        let ids = self.keys.iter().flat_map(UnseenKey::nodes).map(|(id, _)| *id);
         ids.filter(|id| *id != NO_NODE).collect()
     }
 
     pub(crate) fn reasons(&self) -> impl Iterator<Item = &WhyUnseen> {
-        self.keys.values().flat_map(|unseen| unseen.nodes.values())
+        self.keys.iter().flat_map(UnseenKey::nodes).map(|(_, why)| why)
     }
 
     /// `min.insync.replicas is unknown for nodes 1 and 2`.
     pub(crate) fn describe(&self) -> String {
         let subject = match Vec::from_iter(self.keys())[..] {
-            _ if self.keys.contains_key(FILE_TEXT) => format!("{FILE_TEXT} is"),
-            _ if self.keys.contains_key(ALL_KEYS) => "the static configs are".to_owned(),
+            _ if self.has_key(FILE_TEXT) => format!("{FILE_TEXT} is"),
+            _ if self.has_key(ALL_KEYS) => "the static configs are".to_owned(),
             [key] => format!("{key} is"),
             _ => format!("{} are", join_and(self.keys())),
         };
@@ -205,7 +239,7 @@ impl UnseenConfigs {
 
         let describe = format!("the output of `{DESCRIBE_ALL}`");
         let has = |is_it: fn(&WhyUnseen) -> bool| self.reasons().any(is_it);
-        let sources = if self.keys.contains_key(SECTION) {
+        let sources = if self.has_key(SECTION) {
             Some(format!("{describe} and each node's server.properties"))
         } else if has(WhyUnseen::lacks_source) && self.needs_file() {
             Some("each node's server.properties".to_owned())
@@ -241,8 +275,8 @@ impl UnseenConfigs {
             return None;
         }
         let mut options = Vec::new();
-        for (key, unseen) in &self.keys {
-            let assumption = format!("{key}={}", unseen.suggestion.as_ref()?);
+        for unseen in &self.keys {
+            let assumption = format!("{}={}", unseen.name, unseen.suggestion.as_ref()?);
             options.push(format!("--assume {}", shell_quote(&assumption)));
         }
         Some(format!("Add `{}` if that is true", options.join(" ")))
