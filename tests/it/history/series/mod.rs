@@ -579,9 +579,11 @@ fn the_receipt_has_hashes_periods_and_gaps() {
     assert!(warning.lines().take(2).any(|line| line.contains(&offsets)), "{text}");
 
     // A question about another day does not get as far as the damage.
-    assert!(run(&bundles, "history").err.contains("day-007"));
+    let page = run(&bundles, "history").out;
+    assert!(page.contains("day-007"), "{page}");
     for question in ["history --from 2026-01-02 --to 2026-01-03", "tree --at 2026-01-03"] {
         let output = run(&bundles, question);
         assert!(output.out.contains("topic-2") && !output.err.contains("day-00"), "{}", output.err);
+        assert!(!output.out.contains("day-007"), "{}", output.out);
     }
 }
