@@ -88,7 +88,12 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
     absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
     if !absent.is_empty() {
         let what = format!("the metadata of {}", join_with_noun("node", &absent));
-        needs.push((CODES_OF_ALL_VOTERS, what, "Pass the log directories of all voters"));
+        let help = "Pass the log directories of all voters";
+        needs.push((CODES_OF_ALL_VOTERS, what.clone(), help));
+        let voters = cluster.voters();
+        if voters.ids.len() - absent.len() < voters.majority() {
+            needs.push((&[Code::TooFewVoters][..], what, help));
+        }
     }
 
     let without_file = cluster.nodes_without_config();

@@ -235,3 +235,11 @@ fn the_files_change_no_definite_answer_about_a_generated_cluster() {
     }
     law.assert_holds(&["audit", "list", "whatif"]);
 }
+
+#[test]
+fn a_check_for_too_few_voters_passes_only_with_a_majority() {
+    let [first, second] = [3001, 3002].map(|id| samples().join(format!("demo/controller-{id}")));
+    let alone = ["audit", "--only", "too-few-voters", arg(&first)];
+    assert_eq!(kraftlens(alone).status, 2);
+    assert_eq!(kraftlens([&alone[..], &[arg(&second)]].concat()).status, 0);
+}
