@@ -242,10 +242,14 @@ impl<'a> RiskAssessor<'a> {
         }
         rated?;
 
+        // A selected topic that seems new may have replaced one of unknown name, and so be an heir.
+        let by_former_name = selected().map(|topic| self.before.topic_named(topic?.name()));
+        let has_hidden_heir = is_any_true(by_former_name.map(|former| former.map(|_| false)));
+
         let has_one_sided_heir = self.has_one_sided_heir(config.name);
         let Ok(transitions) = self.transitions(place) else {
             let heirs = selected().map(|topic| self.inherits(topic?, config.name));
-            let has_heir = is_any_true(heirs.chain([has_one_sided_heir]))?;
+            let has_heir = is_any_true(heirs.chain([has_one_sided_heir, has_hidden_heir]))?;
             return if has_heir { Err(NotKnown) } else { Ok(false) };
         };
         if has_one_sided_heir == Ok(true) && transitions.iter().any(Transition::may_differ) {
@@ -253,7 +257,7 @@ impl<'a> RiskAssessor<'a> {
         }
         let effects =
             transitions.into_iter().map(|it| self.assess_inherited(it, Reach::SelectedTopics));
-        is_any_true(effects.map(|effect| effect.reaches_a_topic))
+        is_any_true(effects.map(|effect| effect.reaches_a_topic).chain([has_hidden_heir]))
     }
 
     /// Whether a selected topic that only one of two clusters has inherits a config. Its copy in
