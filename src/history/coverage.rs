@@ -75,11 +75,13 @@ impl PossibleRefusals {
             count => format!("in {}, first at {first}", counted(count, "period", "periods")),
         };
         let topics = ShortForm::of_examples_with_noun("topic", &Vec::from_iter(topics));
+        // Its nodes are those of all periods, and not just of these.
+        let unseen = self.unseen.clone().without_nodes();
         let summary = format!(
             "{} may have refused writes with acks=all {when}: {}. {}",
             topics.full(),
-            self.unseen.describe(),
-            self.unseen.help()
+            unseen.describe(),
+            unseen.help()
         );
         Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary).with_short_forms([topics]))
     }
