@@ -5,7 +5,7 @@ use crate::base::text::{join_and, join_with_noun, shell_quote};
 use crate::kafka::admin_commands::DESCRIBE_ALL;
 use crate::model::effective_configs::NO_NODE;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -82,38 +82,48 @@ impl WhyUnseen {
     }
 }
 
+/// A set that is never empty. Most guesses have one node and one reason, and so allocate nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct OneOrMore<T> {
+    least: T,
+    others: BTreeSet<T>,
+}
+
+impl<T: Clone + Ord> OneOrMore<T> {
+    fn new(least: T) -> Self {
+        Self { least, others: BTreeSet::new() }
+    }
+
+    fn iter(&self) -> impl Iterator<Item = &T> {
+        std::iter::once(&self.least).chain(&self.others)
+    }
+
+    fn insert(&mut self, item: &T) {
+        if *item < self.least {
+            self.others.insert(std::mem::replace(&mut self.least, item.clone()));
+        } else if *item > self.least {
+            self.others.insert(item.clone());
+        }
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct UnseenKey {
     name: &'static str,
-    /// The node with the lowest ID. Most guesses have no other, and so allocate no map.
-    first_node: (i32, WhyUnseen),
-    other_nodes: BTreeMap<i32, WhyUnseen>,
+    nodes: OneOrMore<i32>,
+    /// Not by node: thousands of nodes share a few reasons.
+    reasons: OneOrMore<WhyUnseen>,
     /// The likeliest value, if `--assume` takes it.
     suggestion: Option<Arc<str>>,
 }
 
 impl UnseenKey {
-    fn nodes(&self) -> impl Iterator<Item = (&i32, &WhyUnseen)> {
-        std::iter::once((&self.first_node.0, &self.first_node.1)).chain(&self.other_nodes)
-    }
-
-    fn reasons_mut(&mut self) -> impl Iterator<Item = &mut WhyUnseen> {
-        std::iter::once(&mut self.first_node.1).chain(self.other_nodes.values_mut())
-    }
-
-    /// A node keeps the reason that it has.
     fn merge(&mut self, other: &Self) {
         if self.suggestion.is_none() {
             self.suggestion.clone_from(&other.suggestion);
         }
-        for (&node, why) in other.nodes() {
-            if node < self.first_node.0 {
-                let former = std::mem::replace(&mut self.first_node, (node, why.clone()));
-                self.other_nodes.extend([former]);
-            } else if node > self.first_node.0 {
-                self.other_nodes.entry(node).or_insert_with(|| why.clone());
-            }
-        }
+        other.nodes.iter().for_each(|node| self.nodes.insert(node));
+        other.reasons.iter().for_each(|why| self.reasons.insert(why));
     }
 }
 
@@ -135,8 +145,8 @@ impl UnseenConfigs {
     ) -> Self {
         let unseen = UnseenKey {
             name: key,
-            first_node: (node, why),
-            other_nodes: BTreeMap::new(),
+            nodes: OneOrMore::new(node),
+            reasons: OneOrMore::new(why),
             suggestion: suggestion.map(Arc::from),
         };
         Self { keys: vec![unseen] }
@@ -154,8 +164,7 @@ impl UnseenConfigs {
     #[must_use]
     pub(crate) fn without_nodes(mut self) -> Self {
         for unseen in &mut self.keys {
-            unseen.first_node.0 = NO_NODE;
-            unseen.other_nodes.clear();
+            unseen.nodes = OneOrMore::new(NO_NODE);
         }
         self
     }
@@ -172,9 +181,15 @@ impl UnseenConfigs {
     /// For a state in the past, to which the files that were passed do not apply.
     #[must_use]
     pub(crate) fn in_past(mut self) -> Self {
-        let reasons = self.keys.iter_mut().flat_map(UnseenKey::reasons_mut);
-        for why in reasons.filter(|why| why.lacks_source()) {
-            *why = WhyUnseen::PastState;
+        for unseen in &mut self.keys {
+            if unseen.reasons.iter().any(WhyUnseen::lacks_source) {
+                let past = OneOrMore::new(WhyUnseen::PastState);
+                for why in std::mem::replace(&mut unseen.reasons, past).iter() {
+                    if !why.lacks_source() {
+                        unseen.reasons.insert(why);
+                    }
+                }
+            }
         }
         self
     }
@@ -208,12 +223,12 @@ impl UnseenConfigs {
 
     /// Those whose IDs are known.
     pub(crate) fn nodes(&self) -> BTreeSet<i32> {
-        let ids = self.keys.iter().flat_map(UnseenKey::nodes).map(|(id, _)| *id);
+        let ids = self.keys.iter().flat_map(|unseen| unseen.nodes.iter().copied());
         ids.filter(|id| *id != NO_NODE).collect()
     }
 
     pub(crate) fn reasons(&self) -> impl Iterator<Item = &WhyUnseen> {
-        self.keys.iter().flat_map(UnseenKey::nodes).map(|(_, why)| why)
+        self.keys.iter().flat_map(|unseen| unseen.reasons.iter())
     }
 
     /// `min.insync.replicas is unknown for nodes 1 and 2`.
@@ -294,5 +309,37 @@ impl UnseenConfigs {
 
     fn summary(&self) -> Option<String> {
         (!self.is_empty()).then(|| format!("{}. {}", self.describe(), self.help()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn merged(reads: &[(i32, WhyUnseen)]) -> UnseenConfigs {
+        let mut all = UnseenConfigs::default();
+        for (node, why) in reads {
+            all.merge(&UnseenConfigs::of_key("log.retention.ms", *node, why.clone(), Some("1")));
+        }
+        all
+    }
+
+    #[test]
+    fn an_assumption_is_suggested_only_if_it_settles_every_read() {
+        let unset = (1, WhyUnseen::NoSource);
+        assert!(merged(&[unset.clone(), (2, WhyUnseen::NoSource)]).help().contains("--assume"));
+
+        for node in [0, 1, 2] {
+            let all = merged(&[unset.clone(), (node, WhyUnseen::FromProvider)]);
+            assert_eq!(all, merged(&[(node, WhyUnseen::FromProvider), unset.clone()]));
+            let help = all.without_nodes().help();
+            assert!(help.contains("config provider") && !help.contains("--assume"), "{help}");
+        }
+    }
+
+    #[test]
+    fn in_the_past_only_a_missing_source_becomes_a_later_one() {
+        let all = merged(&[(1, WhyUnseen::NoSource), (2, WhyUnseen::Invalid)]).in_past();
+        assert_eq!(Vec::from_iter(all.reasons()), [&WhyUnseen::PastState, &WhyUnseen::Invalid]);
     }
 }
