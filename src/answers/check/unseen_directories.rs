@@ -7,8 +7,8 @@ use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::findings::DuplicateNodeId;
 use crate::diagnosis::rules::metadata_log::missing_snapshot;
-use crate::evidence::Node;
 use crate::evidence::log_dirs::LogDir;
+use crate::evidence::{Assumption, Node};
 use crate::plan::Assessment;
 
 const CODES_OF_PARTITION_DATA: &[Code] = &[
@@ -84,13 +84,16 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
         needs.push((CODES_OF_PARTITION_DATA, "partition data".to_owned(), help));
     }
 
+    let voters = cluster.voters();
     let mut absent = cluster.absent_voters();
     absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
-    if !absent.is_empty() {
-        let what = format!("the metadata of {}", join_with_noun("node", &absent));
+    // Voters that no file names may all be absent.
+    if !absent.is_empty() || voters.ids.is_empty() {
+        let nodes =
+            if absent.is_empty() { "the voters".into() } else { join_with_noun("node", &absent) };
+        let what = format!("the metadata of {nodes}");
         let help = "Pass the log directories of all voters";
         needs.push((CODES_OF_ALL_VOTERS, what.clone(), help));
-        let voters = cluster.voters();
         if voters.ids.len() - absent.len() < voters.majority() {
             needs.push((&[Code::TooFewVoters][..], what, help));
         }
@@ -101,10 +104,13 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
     new_nodes.retain(|&index| may_be_or_hide_new_node(&cluster.nodes[index]));
     let mut namesakes = DuplicateNodeId::find_undecided(cluster);
     namesakes.retain(|index| !new_nodes.contains(index));
+    let mut shortened = without_file.clone();
+    shortened.retain(|&index| may_have_applied_retention(&cluster.nodes[index], assessment));
     for (codes, nodes) in [
         (CODES_OF_NODE_CONFIG, without_file),
         (CODES_OF_NEW_NODES, new_nodes),
         (&[Code::DuplicateNodeId][..], namesakes),
+        (&[Code::MissingSegments][..], shortened),
     ] {
         if !nodes.is_empty() {
             let what = format!("the server.properties of {}", cluster.node_names(&nodes));
@@ -138,4 +144,12 @@ fn ask_for_files(assessment: &Assessment) -> &'static str {
 /// Without the files, a new node that has taken the ID of another looks like an empty disk of that.
 fn may_be_or_hide_new_node(node: &Node) -> bool {
     !node.has_records() || node.log_dirs.iter().any(LogDir::is_empty)
+}
+
+/// Whether a log starts late, and only the topic's configs can explain that. The file may have
+/// retention turned off.
+fn may_have_applied_retention(node: &Node, assessment: &Assessment) -> bool {
+    let assumed = assessment.diagnosis.outcome.assumptions.iter();
+    let mut logs = assumed.filter(|it| it.assumption == Assumption::UnconfirmedRetention);
+    logs.any(|log| node.log_dirs.iter().any(|dir| log.path.parent() == Some(&*dir.path)))
 }

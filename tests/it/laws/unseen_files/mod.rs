@@ -243,3 +243,32 @@ fn a_check_for_too_few_voters_passes_only_with_a_majority() {
     assert_eq!(kraftlens(alone).status, 2);
     assert_eq!(kraftlens([&alone[..], &[arg(&second)]].concat()).status, 0);
 }
+
+#[test]
+fn a_check_of_the_voters_does_not_pass_if_no_file_names_them() {
+    let log = samples().join("kafka-3.3.2-static/controller-3001/__cluster_metadata-0");
+    let name = "00000000000000000099-0000000001.checkpoint";
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::copy(log.join(name), dir.path().join(name)).unwrap();
+
+    let status = |code| Inputs::new(&dir.path().join(name)).run(&["audit", "--only", code]).status;
+    assert_eq!(["too-few-voters", "split-brain", "stopping-broker"].map(status), [2, 2, 1]);
+}
+
+#[test]
+fn a_log_that_starts_late_passes_only_with_a_file_that_has_retention_on() {
+    let dir = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/running/copied-in-turn/node-2.tar.zst");
+    let node = unpack(&archive, "node-2", &dir.path().join("bare"));
+    let whole = unpack(&archive, "node-2", &dir.path().join("whole"));
+    assert!(saved::remove_config_files(&node));
+
+    let question = ["audit", "--only", "missing-segments"];
+    assert_eq!(Inputs::new(&node).run(&question).status, 2);
+    assert_eq!(Inputs::new(&whole).run(&question).status, 0);
+
+    // Near miss: Kafka has recorded the start, so no config can change the answer.
+    let checkpoint = node.join("d2/log-start-offset-checkpoint");
+    std::fs::write(checkpoint, "0\n1\nexpiring-1 0 10\n").unwrap();
+    assert_eq!(Inputs::new(&node).run(&question).status, 0);
+}
