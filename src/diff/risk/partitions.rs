@@ -305,7 +305,7 @@ impl RiskAssessor<'_> {
         let Some(topic) = self.after.topic(id)? else { return Ok(()) };
         let Some(partition) = topic.partitions().next() else { return Ok(()) };
         if self.after.stand_ins().replication_factors.contains(&id) {
-            return self.assess_unseen_replication_factor(found);
+            return self.assess_unseen_replication_factor(partition, found);
         }
         let replicas = partition.replica_count()?;
         found.add_if(replicas == 1 && self.has_brokers_for_safe_topic()?, R::SingleReplica);
@@ -328,7 +328,11 @@ impl RiskAssessor<'_> {
     }
 
     /// For the preview of a topic that gets a replication factor which no input shows.
-    fn assess_unseen_replication_factor(&self, found: &mut RiskList) -> Known<()> {
+    fn assess_unseen_replication_factor(
+        &self,
+        partition: KnownPartition<'_>,
+        found: &mut RiskList,
+    ) -> Known<()> {
         if self.has_brokers_for_safe_topic()? {
             let premise = Premise::new(
                 self.is_default_replication_factor_in(1..2),
@@ -336,6 +340,12 @@ impl RiskAssessor<'_> {
                 "the nodes' default.replication.factor is above 1",
             );
             found.add_where(&premise, R::SingleReplica);
+        }
+
+        let min_isr = min_isr_of(partition, &self.derived_after, &self.configs_after)?;
+        if let Some(required) = min_isr.known().and_then(|it| usize::try_from(*it).ok()) {
+            let premise = self.low_default_replication_factor(2..required + 1);
+            found.add_where(&premise, R::MinIsrAboveReplicas);
         }
         Ok(())
     }
@@ -347,20 +357,23 @@ impl RiskAssessor<'_> {
             (MIN_SAFE_COPIES..former, R::ReplicationLowered),
         ];
         for (factors, code) in ranges {
-            let premise = Premise::new(
-                self.is_default_replication_factor_in(factors),
-                "the nodes' default.replication.factor is that low",
-                "the nodes' default.replication.factor is higher",
-            );
-            found.add_where(&premise, code);
+            found.add_where(&self.low_default_replication_factor(factors), code);
         }
+    }
+
+    fn low_default_replication_factor(&self, factors: Range<usize>) -> Premise {
+        Premise::new(
+            self.is_default_replication_factor_in(factors),
+            "the nodes' default.replication.factor is that low",
+            "the nodes' default.replication.factor is high enough",
+        )
     }
 
     fn is_default_replication_factor_in(&self, range: Range<usize>) -> Config<bool> {
         let configs = self.configs_after.effective();
         let is_within = |factor: &i32| usize::try_from(*factor).is_ok_and(|it| range.contains(&it));
         let factors = configs.get_for_new_topics(DEFAULT_REPLICATION_FACTOR);
-        Config::any(factors.map(|it| it.map_among([1, 3, i32::MAX], is_within)))
+        Config::any(factors.map(|it| it.map_among([1, 2, 3, i32::MAX], is_within)))
     }
 
     /// Any replica may become the leader, and then applies its own broker's default.

@@ -338,6 +338,20 @@ fn a_recreated_topic_may_lose_replicas_to_the_default() {
 }
 
 #[test]
+fn a_min_isr_may_need_all_replicas_of_the_default() {
+    let status = |min_isr: &str, options: &[&str]| {
+        let cluster =
+            Cluster::with(KAFKA_4_1, &[config(4, "", "min.insync.replicas", Some(min_isr))]);
+        let options = [&["--fail-on=min-isr-above-replicas"], options].concat();
+        cluster.preview("kafka-topics --create --topic new", &options).status
+    };
+    assert_eq!(status("3", &[]), 2);
+    assert_eq!(status("1", &[]), 0);
+    assert_eq!(status("3", &["--assume=default.replication.factor=3"]), 1);
+    assert_eq!(status("2", &["--assume=default.replication.factor=3"]), 0);
+}
+
+#[test]
 fn the_elr_after_a_reassignment_depends_on_min_isr() {
     let plan = r#"{"version":1,"partitions":[{"topic":"ledger","partition":1,"replicas":[1,2]}]}"#;
     let elr = |level: i16, min_isr: &str| {
