@@ -32,6 +32,7 @@ OTHER_COMMANDS = [
     "whatif demo -o json",
     "preflight demo 4.4",
     "diff before.checkpoint after.checkpoint",
+    "diff before.checkpoint --preview change.sh",
     "report demo --out -",
     "recover broken -o json",
 ]
@@ -53,7 +54,7 @@ def all_commands():
     for log in find_logs():
         commands += [command.format(log) for command in FOR_EACH_LOG]
     for sample in sorted(SAMPLES.iterdir()):
-        if sample.name != "README.md":
+        if sample.name not in ("README.md", "change.sh"):
             commands += [command.format(sample.name) for command in FOR_EACH_SAMPLE]
     return commands
 
