@@ -342,12 +342,15 @@ impl RiskAssessor<'_> {
             found.add_where(&premise, R::SingleReplica);
         }
 
-        let min_isr = min_isr_of(partition, &self.derived_after, &self.configs_after)?;
-        if let Some(required) = min_isr.known().and_then(|it| usize::try_from(*it).ok()) {
-            let premise = self.low_default_replication_factor(2..required + 1);
-            found.add_where(&premise, R::MinIsrAboveReplicas);
-        }
-        Ok(())
+        let broker_count = self.after.possible_broker_ids().len();
+        self.for_each_min_isr(partition, found, |required, found| {
+            let most = usize::try_from(required).unwrap_or(0).min(broker_count);
+            found.add_where(
+                &self.low_default_replication_factor(2..most + 1),
+                R::MinIsrAboveReplicas,
+            );
+            Ok(())
+        })
     }
 
     /// The same for a partition of such a topic, if it replaces one with `former` replicas.

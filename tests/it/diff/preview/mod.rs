@@ -349,6 +349,17 @@ fn a_min_isr_may_need_all_replicas_of_the_default() {
     assert_eq!(status("1", &[]), 0);
     assert_eq!(status("3", &["--assume=default.replication.factor=3"]), 1);
     assert_eq!(status("2", &["--assume=default.replication.factor=3"]), 0);
+
+    let gate = ["--fail-on=min-isr-above-replicas", "--only=topic:new"];
+    let create = "kafka-topics --create --topic new";
+    assert_eq!(Cluster::new().preview(create, &gate).status, 2, "both values are unseen");
+
+    let one_broker = Cluster::at(&samples().join("kafka-3.9.2-static/controller-3001"));
+    let script = format!(
+        "kafka-configs --alter --entity-type brokers --entity-default \
+         --add-config min.insync.replicas=2\n{create}"
+    );
+    assert_eq!(one_broker.preview(script, &gate).status, 0);
 }
 
 #[test]
