@@ -8,8 +8,11 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::findings::DuplicateNodeId;
 use crate::diagnosis::rules::metadata_log::missing_snapshot;
 use crate::evidence::log_dirs::LogDir;
-use crate::evidence::{Assumption, Node};
+use crate::evidence::partition_assessment::topic_configs::may_lack_retention;
+use crate::evidence::{Assumption, Node, NodeIndex};
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::plan::Assessment;
+use std::collections::BTreeSet;
 
 const CODES_OF_PARTITION_DATA: &[Code] = &[
     Code::CorruptReplica,
@@ -104,13 +107,11 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
     new_nodes.retain(|&index| may_be_or_hide_new_node(&cluster.nodes[index]));
     let mut namesakes = DuplicateNodeId::find_undecided(cluster);
     namesakes.retain(|index| !new_nodes.contains(index));
-    let mut shortened = without_file.clone();
-    shortened.retain(|&index| may_have_applied_retention(&cluster.nodes[index], assessment));
     for (codes, nodes) in [
         (CODES_OF_NODE_CONFIG, without_file),
         (CODES_OF_NEW_NODES, new_nodes),
         (&[Code::DuplicateNodeId][..], namesakes),
-        (&[Code::MissingSegments][..], shortened),
+        (&[Code::MissingSegments][..], find_unexplained_starts(assessment)),
     ] {
         if !nodes.is_empty() {
             let what = format!("the server.properties of {}", cluster.node_names(&nodes));
@@ -146,10 +147,22 @@ fn may_be_or_hide_new_node(node: &Node) -> bool {
     !node.has_records() || node.log_dirs.iter().any(LogDir::is_empty)
 }
 
-/// Whether a log starts late, and only the topic's configs can explain that. The file may have
-/// retention turned off.
-fn may_have_applied_retention(node: &Node, assessment: &Assessment) -> bool {
-    let assumed = assessment.diagnosis.outcome.assumptions.iter();
-    let mut logs = assumed.filter(|it| it.assumption == Assumption::UnconfirmedRetention);
-    logs.any(|log| node.log_dirs.iter().any(|dir| log.path.parent() == Some(&*dir.path)))
+/// The nodes with a log that starts late, if only retention explains that, and if an unseen config
+/// may have it turned off.
+fn find_unexplained_starts(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<NodeIndex> {
+    let assumed = diagnosis.outcome.assumptions.iter();
+    let logs = assumed.filter(|it| it.assumption == Assumption::UnconfirmedRetention);
+    let logs = BTreeSet::from_iter(logs.map(|log| &log.path));
+
+    let mut nodes = cluster.one_copy_per_node();
+    nodes.retain(|&index| {
+        let node = &cluster.nodes[index];
+        let Some(id) = node.id() else { return false };
+        let configs = EffectiveConfigs::new(diagnosis.audited_state.image(), node.config.as_ref());
+        node.partition_dirs().any(|(disk, dir)| {
+            logs.contains(&disk.path.join(&*dir.name))
+                && may_lack_retention(&configs, dir.topic(), id.0)
+        })
+    });
+    nodes
 }

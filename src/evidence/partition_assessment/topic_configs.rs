@@ -73,3 +73,11 @@ pub(crate) fn is_compacted(configs: &EffectiveConfigs<'_>, topic: &str, broker: 
     let policy = configs.get_for_topic(CLEANUP_POLICY, topic, broker);
     policy.known().is_some_and(|policy| policy.compacts)
 }
+
+/// Whether a static config that no input shows could make a broker keep a topic's oldest messages.
+pub(crate) fn may_lack_retention(configs: &EffectiveConfigs<'_>, topic: &str, broker: i32) -> bool {
+    let size_limit = configs.get_for_topic(RETENTION_BYTES, topic, broker);
+    let has_size_limit = size_limit.known().is_some_and(|limit| *limit != Limit::NONE);
+    configs.get_for_topic(CLEANUP_POLICY, topic, broker).is_fillable()
+        || (!has_size_limit && configs.get_for_topic(RETENTION_MS, topic, broker).is_fillable())
+}

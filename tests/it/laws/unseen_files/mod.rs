@@ -267,6 +267,12 @@ fn a_log_that_starts_late_passes_only_with_a_file_that_has_retention_on() {
     assert_eq!(Inputs::new(&node).run(&question).status, 2);
     assert_eq!(Inputs::new(&whole).run(&question).status, 0);
 
+    let excerpt = dir.path().join("excerpt.properties");
+    std::fs::write(&excerpt, "node.id=2\nnum.io.threads=4\n").unwrap();
+    assert_eq!(Inputs::new(&node).with_files(&excerpt).run(&question).status, 2);
+    std::fs::write(&excerpt, "node.id=2\nlog.cleanup.policy=delete\n").unwrap();
+    assert_eq!(Inputs::new(&node).with_files(&excerpt).run(&question).status, 0);
+
     // Near miss: Kafka has recorded the start, so no config can change the answer.
     let checkpoint = node.join("d2/log-start-offset-checkpoint");
     std::fs::write(checkpoint, "0\n1\nexpiring-1 0 10\n").unwrap();
