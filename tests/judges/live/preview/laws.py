@@ -26,6 +26,7 @@ ACL_KEYS = [
 RISKS_OF_PLACEMENT = {"single-rack", "rack-tolerance-lost"}
 # If the brokers' cleanup policies differ, the placement decides between these two.
 RISKS_OF_GROWTH = {"partitions-added", "keyed-partitions-added"}
+MIN_ISR_RISK = "min-isr-above-replicas"
 DELETIONS = {"topic-removed", "topic-recreated"}
 LASTING_HARMS = DELETIONS | {"retention-cut", "cleanup-changed"}
 # Each password in a script contains one of these.
@@ -34,6 +35,10 @@ PASSWORDS = ["hunter2", "s3cret"]
 
 def is_new_partition(change: Change) -> bool:
     return change["kind"] == "partition" and change["action"] in ("added", "recreated")
+
+
+def is_new_topic(change: Change) -> bool:
+    return change["kind"] == "topic" and change["action"] in ("added", "recreated")
 
 
 def is_secret(name: str) -> bool:
@@ -188,21 +193,28 @@ class Trial:
                 yield f"another value: {real['kind']}", details
 
     def judge_risks(self, real: list[Change], previewed: list[Change]) -> Iterator[Fault]:
+        new_topics = {name_of(it) for it in real if is_new_topic(it)}
         for keys in (["risks"], ["risks", "possibleRisks"]):
             ours = risks_by_owner(previewed, keys)
             for (owner, code), level in risks_by_owner(real, keys).items():
                 if ours.get((owner, code), -1) >= level:
                     continue
                 is_growth = code in RISKS_OF_GROWTH and (owner, "partitions-added") in ours
-                if is_growth and self.has_broker_with_own_policy():
+                # Kafka places a new topic at random, so the default of one broker is no certain
+                # risk. The preview must still have it as a possible one.
+                is_by_chance = keys == ["risks"] and code == MIN_ISR_RISK and owner in new_topics
+                if (is_growth and self.has_broker_with_own("log.cleanup.policy")) or (
+                    is_by_chance and self.has_broker_with_own("min.insync.replicas")
+                ):
                     self.checks.append("risks that depend on the placement")
                 else:
                     yield f"a risk is missing or lower: {code}", f"{owner} in {keys[-1]}"
 
-    def has_broker_with_own_policy(self) -> bool:
+    def has_broker_with_own(self, key: str) -> bool:
         state = self.folder / "after.checkpoint"
         rows = json.loads(kraftlens.output(self.binary, "list", state, "configs", "-o", "json"))
-        return any(it["resource"] and it["name"] == "log.cleanup.policy" for it in rows["rows"])
+        of_brokers = [it for it in rows["rows"] if it["type"] == "BROKER" and it["resource"]]
+        return any(it["name"] == key for it in of_brokers)
 
     def judge_steps(self, previewed: list[Change]) -> Iterator[Fault]:
         """Some harms count even if a later line undoes them."""
