@@ -8,11 +8,11 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::findings::DuplicateNodeId;
 use crate::diagnosis::rules::metadata_log::missing_snapshot;
 use crate::evidence::log_dirs::LogDir;
-use crate::evidence::partition_assessment::topic_configs::may_lack_retention;
-use crate::evidence::{Assumption, Node, NodeIndex};
-use crate::model::effective_configs::EffectiveConfigs;
+use crate::evidence::partition_assessment::topic_configs::rules_out_retention;
+use crate::evidence::{Assumption, Node};
+use crate::model::effective_configs::{EffectiveConfigs, UnseenConfigs};
 use crate::plan::Assessment;
-use std::collections::BTreeSet;
+use itertools::Itertools as _;
 
 const CODES_OF_PARTITION_DATA: &[Code] = &[
     Code::CorruptReplica,
@@ -111,7 +111,6 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
         (CODES_OF_NODE_CONFIG, without_file),
         (CODES_OF_NEW_NODES, new_nodes),
         (&[Code::DuplicateNodeId][..], namesakes),
-        (&[Code::MissingSegments][..], find_unexplained_starts(assessment)),
     ] {
         if !nodes.is_empty() {
             let what = format!("the server.properties of {}", cluster.node_names(&nodes));
@@ -131,6 +130,9 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
             doubts.push(Caveat::doubt(CaveatCode::NotRead, summary));
         }
     }
+    if check.filter.only_codes.contains(Code::MissingSegments.as_str()) {
+        doubts.extend(find_unseen_retention(assessment).to_doubt());
+    }
     doubts
 }
 
@@ -147,22 +149,28 @@ fn may_be_or_hide_new_node(node: &Node) -> bool {
     !node.has_records() || node.log_dirs.iter().any(LogDir::is_empty)
 }
 
-/// The nodes with a log that starts late, if only retention explains that, and if an unseen config
-/// may have it turned off.
-fn find_unexplained_starts(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<NodeIndex> {
-    let assumed = diagnosis.outcome.assumptions.iter();
-    let logs = assumed.filter(|it| it.assumption == Assumption::UnconfirmedRetention);
-    let logs = BTreeSet::from_iter(logs.map(|log| &log.path));
+/// The unknown configs that may have retention turned off where only that explains why a log
+/// starts late.
+fn find_unseen_retention(Assessment { cluster, diagnosis, .. }: &Assessment) -> UnseenConfigs {
+    use Assumption::{Retention, RetentionInProgress, UnconfirmedRetention};
+    let assumed = diagnosis.outcome.assumptions.iter().map(|it| (&it.path, it.assumption));
+    let logs = assumed
+        .filter(|(_, it)| matches!(it, Retention | RetentionInProgress | UnconfirmedRetention))
+        .into_group_map();
 
-    let mut nodes = cluster.one_copy_per_node();
-    nodes.retain(|&index| {
-        let node = &cluster.nodes[index];
-        let Some(id) = node.id() else { return false };
+    let mut unseen = UnseenConfigs::default();
+    for node in cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]) {
+        let Some(id) = node.id() else { continue };
         let configs = EffectiveConfigs::new(diagnosis.audited_state.image(), node.config.as_ref());
-        node.partition_dirs().any(|(disk, dir)| {
-            logs.contains(&disk.path.join(&*dir.name))
-                && may_lack_retention(&configs, dir.topic(), id.0)
-        })
-    });
-    nodes
+        for (disk, dir) in node.partition_dirs() {
+            for &assumption in logs.get(&disk.path.join(&*dir.name)).into_iter().flatten() {
+                let ask = |configs| rules_out_retention(&configs, assumption, dir.topic(), id.0);
+                // `--assume` can confirm the guess, but a finding needs the file.
+                if ask(configs.with_assumptions()).may_be(&true) {
+                    ask(configs).open(&mut unseen);
+                }
+            }
+        }
+    }
+    unseen
 }

@@ -1,10 +1,11 @@
 //! The configs that decide which messages Kafka itself removes from a replica.
 
 use super::PartitionKey;
+use crate::evidence::Assumption;
 use crate::evidence::inventory::{BrokerInventory, Inventory};
 use crate::image::Image;
 use crate::model::effective_configs::keys::{
-    CLEANUP_POLICY, ConfigType, Key, Limit, RETENTION_BYTES, RETENTION_MS,
+    CLEANUP_POLICY, CleanupPolicy, ConfigType, Key, Limit, RETENTION_BYTES, RETENTION_MS,
 };
 use crate::model::effective_configs::{Config, EffectiveConfigs};
 
@@ -31,9 +32,9 @@ impl<'a> TopicConfigs<'a> {
         self.get(PREALLOCATE).known() == Some(&true)
     }
 
-    /// Whether its policy probably has `delete`.
+    /// Whether its policy probably has `delete`, or is hidden and may have it.
     pub(super) fn deletes(&self) -> bool {
-        self.get(CLEANUP_POLICY).unless_hidden().is_some_and(|policy| policy.deletes)
+        self.get(CLEANUP_POLICY).unless_hidden().is_none_or(|policy| policy.deletes)
     }
 
     /// The oldest messages of such a topic are always about to be deleted.
@@ -74,10 +75,23 @@ pub(crate) fn is_compacted(configs: &EffectiveConfigs<'_>, topic: &str, broker: 
     policy.known().is_some_and(|policy| policy.compacts)
 }
 
-/// Whether a static config that no input shows could make a broker keep a topic's oldest messages.
-pub(crate) fn may_lack_retention(configs: &EffectiveConfigs<'_>, topic: &str, broker: i32) -> bool {
-    let size_limit = configs.get_for_topic(RETENTION_BYTES, topic, broker);
-    let has_size_limit = size_limit.known().is_some_and(|limit| *limit != Limit::NONE);
-    configs.get_for_topic(CLEANUP_POLICY, topic, broker).is_fillable()
-        || (!has_size_limit && configs.get_for_topic(RETENTION_MS, topic, broker).is_fillable())
+/// Whether a topic's configs on a broker rule out an assumption about retention. The assumption
+/// itself goes by their likeliest values.
+pub(crate) fn rules_out_retention(
+    configs: &EffectiveConfigs<'_>,
+    assumption: Assumption,
+    topic: &str,
+    broker: i32,
+) -> Config<bool> {
+    let policy = configs.get_for_topic(CLEANUP_POLICY, topic, broker);
+    let never_deletes = policy.map_among(CleanupPolicy::all_values(), |policy| !policy.deletes);
+    if assumption != Assumption::UnconfirmedRetention {
+        return never_deletes;
+    }
+
+    let has_limit = Config::any([RETENTION_MS, RETENTION_BYTES].map(|key| {
+        let limit = configs.get_for_topic(key, topic, broker);
+        limit.map_among([Limit::new(0), Limit::NONE], |limit| *limit != Limit::NONE)
+    }));
+    Config::any([never_deletes, has_limit.map(|has| !has)])
 }

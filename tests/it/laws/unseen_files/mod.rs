@@ -273,8 +273,29 @@ fn a_log_that_starts_late_passes_only_with_a_file_that_has_retention_on() {
     std::fs::write(&excerpt, "node.id=2\nlog.cleanup.policy=delete\n").unwrap();
     assert_eq!(Inputs::new(&node).with_files(&excerpt).run(&question).status, 0);
 
+    let assumed = Inputs::new(&node).with_option("--assume", "defaults").run(&question);
+    assert_eq!(assumed.status, 0);
+    let unlimited = Inputs::new(&node).with_option("--assume", "log.cleanup.policy=compact");
+    assert_eq!(unlimited.run(&question).status, 2);
+
+    std::fs::write(&excerpt, "node.id=2\nconfig.providers=env\nlog.cleanup.policy=${env:P}\n")
+        .unwrap();
+    let hidden = Inputs::new(&node).with_files(&excerpt).run(&question);
+    assert_eq!(hidden.status, 2);
+    assert!(hidden.out.contains("comes from a config provider"), "{}", hidden.out);
+
     // Near miss: Kafka has recorded the start, so no config can change the answer.
     let checkpoint = node.join("d2/log-start-offset-checkpoint");
     std::fs::write(checkpoint, "0\n1\nexpiring-1 0 10\n").unwrap();
     assert_eq!(Inputs::new(&node).run(&question).status, 0);
+
+    // This topic inherits its retention, and now nothing records its start.
+    std::fs::remove_file(node.join("d2/orders-0/leader-epoch-checkpoint")).unwrap();
+    let status_with = |retention: &str| {
+        let text = "node.id=2\nconfig.providers=env\nlog.cleanup.policy=delete\n";
+        let text = format!("{text}log.retention.bytes=-1\nlog.retention.ms={retention}\n");
+        std::fs::write(&excerpt, text).unwrap();
+        Inputs::new(&node).with_files(&excerpt).run(&question).status
+    };
+    assert_eq!(["86400000", "-1", "${env:P}"].map(status_with), [0, 1, 2]);
 }
