@@ -12,6 +12,7 @@ mod code;
 mod config_view;
 mod configs;
 mod listeners;
+mod new_partitions;
 mod node_configs;
 mod partitions;
 mod quotas;

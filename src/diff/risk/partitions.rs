@@ -1,25 +1,20 @@
 //! Risks to the records of a partition.
 
 use super::config_view::ConfigView;
-use super::topic_configs::compaction_premise;
 use super::{
-    Action, Assumption, Difference, MIN_SAFE_COPIES, Premise, RiskAssessor, RiskCode as R,
-    RiskList, Value,
+    Action, Assumption, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value,
 };
 use crate::base::ids::Uuid;
 use crate::base::lazy::get_or_init_parallel;
 use crate::image::BrokerList;
-use crate::model::availability::coordinators::CoordinatorTopic;
 use crate::model::availability::{
     DirectoryChange, ElectionLoss, MIN_ISR_KEY, PastElection, highest_unseen_min_isr,
 };
-use crate::model::effective_configs::keys::{DEFAULT_REPLICATION_FACTOR, MIN_ISR};
 use crate::model::effective_configs::{Config, ConfigSource, NO_NODE};
 use crate::model::known::{Known, KnownPartition, KnownState, NotKnown};
 use crate::model::{FieldChange, Id};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 /// The field that stands for an unclean election from which the partition has recovered. It is
 /// selected with the recovery state.
@@ -100,7 +95,7 @@ impl RiskAssessor<'_> {
             rated = rated.and(self.assess_directories(old, new, found));
         }
         let Some(old) = old else { return rated };
-        if self.after.stand_ins().replication_factors.contains(&topic) {
+        if self.has_unseen_factor(new.topic()) {
             self.assess_unseen_replica_count(old.target_replicas()?.len(), found);
         } else if differs("replicas") || differs("removingReplicas") {
             rated = rated.and(self.assess_replicas(old, new, same_topic.is_some(), found));
@@ -122,40 +117,9 @@ impl RiskAssessor<'_> {
         })
     }
 
-    fn assess_added_partition(&self, new: KnownPartition<'_>, found: &mut RiskList) -> Known<()> {
-        let topic = new.topic();
-        if self.before.topic(topic.id())?.is_some()
-            || (self.is_cross_cluster && !self.is_new(topic)?)
-        {
-            if let Some(coordinator) = CoordinatorTopic::named(topic.name())
-                && !self.is_cross_cluster
-            {
-                found.add_with_reason(R::KeyedPartitionsAdded, coordinator.describe_growth());
-                return Ok(());
-            }
-
-            let brokers = new.list(BrokerList::Replicas)?.iter();
-            let on_replicas =
-                Vec::from_iter(brokers.map(|id| self.compacts(topic, id).map(|it| it.holds)));
-            if on_replicas.contains(&Ok(true.into())) {
-                found.add(R::KeyedPartitionsAdded);
-                return Ok(());
-            }
-
-            let on_replicas = on_replicas.into_iter().dedup().collect::<Known<Vec<_>>>()?;
-            let is_keyed = match on_replicas.into_iter().exactly_one() {
-                Ok(on_all) => on_all,
-                Err(differing) => Config::any(differing),
-            };
-            found.add(R::PartitionsAdded);
-            found.add_where(&compaction_premise(is_keyed), R::KeyedPartitionsAdded);
-        }
-        Ok(())
-    }
-
     /// Calls `rate` with the min ISR of a partition in the second state, or with each that it may
     /// have.
-    fn for_each_min_isr(
+    pub(super) fn for_each_min_isr(
         &self,
         partition: KnownPartition<'_>,
         found: &mut RiskList,
@@ -208,6 +172,9 @@ impl RiskAssessor<'_> {
         new: KnownPartition<'_>,
         found: &mut RiskList,
     ) -> Known<()> {
+        if self.has_unseen_factor(new.topic()) {
+            return self.assess_new_isr(new, found);
+        }
         let in_sync = new.isr_count()?;
         if let Some(old) = old {
             found.add_if(in_sync < old.isr_count()?, R::IsrShrunk);
@@ -300,127 +267,6 @@ impl RiskAssessor<'_> {
         }
         Ok(())
     }
-
-    pub(super) fn assess_new_topic(&self, id: Uuid, found: &mut RiskList) -> Known<()> {
-        let Some(topic) = self.after.topic(id)? else { return Ok(()) };
-        let Some(partition) = topic.partitions().next() else { return Ok(()) };
-        if self.after.stand_ins().replication_factors.contains(&id) {
-            return self.assess_unseen_replication_factor(partition, found);
-        }
-        let replicas = partition.replica_count()?;
-        found.add_if(replicas == 1 && self.has_brokers_for_safe_topic()?, R::SingleReplica);
-
-        let rated = self.assess_new_min_isr(partition, found);
-
-        // A topic with fewer replicas than its min.insync.replicas may never take a write.
-        if partition.refuses_writes(i32::MAX) == Ok(false) {
-            return rated;
-        }
-        rated.and(self.for_each_min_isr(partition, found, |required, found| {
-            if partition.refuses_writes(required)?
-                && usize::try_from(required).is_ok_and(|required| replicas < required)
-            {
-                let details = format!("{replicas} of the {required} required");
-                found.add_with_details(R::UnderMinIsr, details);
-            }
-            Ok(())
-        }))
-    }
-
-    /// For the preview of a topic that gets a replication factor which no input shows.
-    fn assess_unseen_replication_factor(
-        &self,
-        partition: KnownPartition<'_>,
-        found: &mut RiskList,
-    ) -> Known<()> {
-        if self.has_brokers_for_safe_topic()? {
-            let premise = Premise::new(
-                self.is_default_replication_factor_in(1..2),
-                "the nodes' default.replication.factor is 1",
-                "the nodes' default.replication.factor is above 1",
-            );
-            found.add_where(&premise, R::SingleReplica);
-        }
-
-        let broker_count = self.after.possible_broker_ids().len();
-        self.for_each_min_isr(partition, found, |required, found| {
-            let most = usize::try_from(required).unwrap_or(0).min(broker_count);
-            found.add_where(
-                &self.low_default_replication_factor(2..most + 1),
-                R::MinIsrAboveReplicas,
-            );
-            Ok(())
-        })
-    }
-
-    /// The same for a partition of such a topic, if it replaces one with `former` replicas.
-    fn assess_unseen_replica_count(&self, former: usize, found: &mut RiskList) {
-        let ranges = [
-            (1..former.min(MIN_SAFE_COPIES), R::ReplicasReduced),
-            (MIN_SAFE_COPIES..former, R::ReplicationLowered),
-        ];
-        for (factors, code) in ranges {
-            found.add_where(&self.low_default_replication_factor(factors), code);
-        }
-    }
-
-    fn low_default_replication_factor(&self, factors: Range<usize>) -> Premise {
-        Premise::new(
-            self.is_default_replication_factor_in(factors),
-            "the nodes' default.replication.factor is that low",
-            "the nodes' default.replication.factor is high enough",
-        )
-    }
-
-    fn is_default_replication_factor_in(&self, range: Range<usize>) -> Config<bool> {
-        let configs = self.configs_after.effective();
-        let is_within = |factor: &i32| usize::try_from(*factor).is_ok_and(|it| range.contains(&it));
-        let factors = configs.get_for_new_topics(DEFAULT_REPLICATION_FACTOR);
-        Config::any(factors.map(|it| it.map_among([1, 2, 3, i32::MAX], is_within)))
-    }
-
-    /// Any replica may become the leader, and then applies its own broker's default.
-    fn assess_new_min_isr(&self, partition: KnownPartition<'_>, found: &mut RiskList) -> Known<()> {
-        let replicas = partition.target_replicas()?;
-        let count = replicas.len();
-        if count < 2 {
-            return Ok(());
-        }
-
-        let resource = partition.topic().config_resource();
-        let mut values = Vec::new();
-        for broker in replicas {
-            let resolved = self.configs_after.of_topic(&resource, broker, MIN_ISR_KEY)?;
-            let min_isr = resolved.reading.value.map(|text| MIN_ISR.parse(text.as_deref()?));
-            let min_isr = min_isr.map(|value| value.unwrap_or(1));
-            if !values.contains(&min_isr) {
-                values.push(min_isr);
-            }
-        }
-
-        for min_isr in &values {
-            rate_each_min_isr(min_isr, partition, found, |required, found| {
-                if usize::try_from(required).is_ok_and(|required| required >= count) {
-                    let reason = format!(
-                        "its {MIN_ISR_KEY} needs all {count} replicas, so one restart stops writes \
-                         with acks=all"
-                    );
-                    found.add_with_reason(R::MinIsrAboveReplicas, reason);
-                }
-                Ok(())
-            })?;
-        }
-        Ok(())
-    }
-
-    fn has_brokers_for_safe_topic(&self) -> Known<bool> {
-        let mut brokers = self.after.possible_broker_ids();
-        if brokers.len() < MIN_SAFE_COPIES {
-            return Ok(false);
-        }
-        brokers.retain(|id| self.after.has_broker(*id) == Ok(true));
-        if brokers.len() < MIN_SAFE_COPIES { Err(NotKnown) } else { Ok(true) }
-    }
 }
 
 /// The min ISR of a partition on its leader.
@@ -436,7 +282,7 @@ fn min_isr_of(
     Ok(configs.inherited_min_isr(partition.leader().unwrap_or(NO_NODE)).clone())
 }
 
-fn rate_each_min_isr(
+pub(super) fn rate_each_min_isr(
     min_isr: &Config<i32>,
     partition: KnownPartition<'_>,
     found: &mut RiskList,
@@ -446,7 +292,9 @@ fn rate_each_min_isr(
         return rate(*known, found);
     }
 
-    found.assume(Assumption::MinIsrBound);
+    if min_isr.could_be_any() {
+        found.assume(Assumption::MinIsrBound);
+    }
     let candidates = min_isr.among(1..=highest_unseen_min_isr(partition.replication_factor()?));
     let describe = |meant: &[&i32], _: &[&i32]| {
         format!("the brokers' {MIN_ISR_KEY} is {}", meant.iter().sorted().join(" or "))

@@ -10,6 +10,8 @@ pub(crate) struct StandIns {
     pub(crate) topics: BTreeSet<Uuid>,
     /// The partitions whose brokers Kafka picks.
     pub(crate) placements: BTreeSet<(Uuid, i32)>,
+    /// The running brokers, among which it picks.
+    pub(crate) brokers: BTreeSet<i32>,
     /// The topics that get a number of partitions which no input shows.
     pub(crate) partition_counts: BTreeSet<Uuid>,
     /// The same for the replication factor.
@@ -20,6 +22,7 @@ impl StandIns {
     pub(crate) const NONE: &Self = &Self {
         topics: BTreeSet::new(),
         placements: BTreeSet::new(),
+        brokers: BTreeSet::new(),
         partition_counts: BTreeSet::new(),
         replication_factors: BTreeSet::new(),
     };

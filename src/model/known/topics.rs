@@ -184,6 +184,11 @@ impl<'a> KnownPartition<'a> {
         Ok(self.get(FieldSet::ADDING | FieldSet::REMOVING)?.is_reassigning())
     }
 
+    /// How many in-sync replicas its leader would require if it had this many replicas.
+    pub(crate) fn required_isr_count(self, min_isr: i32, replicas: usize) -> Known<usize> {
+        Ok(required_isr_count(min_isr, replicas, self.leader()?, self.topic.view.image))
+    }
+
     /// Whether it has a leader that rejects writes with acks=all at this min.insync.replicas.
     pub(crate) fn refuses_writes(self, min_isr: i32) -> Known<bool> {
         let is_offline = self.is_offline();

@@ -167,7 +167,9 @@ impl<'a> Cluster<'a> {
                 || topic.is_some_and(|topic| last.by_id(topic.id()).is_some())
         });
         Ok(Rehearsal {
-            state: self.state.with_stand_ins(self.stand_ins),
+            state: self
+                .state
+                .with_stand_ins(StandIns { brokers: self.brokers.up, ..self.stand_ins }),
             refusals: self.refusals,
             unmatched_removals: self.unmatched_removals,
             names_log_dirs: self.names_log_dirs,

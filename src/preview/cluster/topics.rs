@@ -35,7 +35,7 @@ const USUAL_REPLICAS: usize = 3;
 pub(super) struct Brokers {
     /// The most harmless first, so that a stand-in has only the risks of every placement.
     ids: Vec<i32>,
-    up: BTreeSet<i32>,
+    pub(super) up: BTreeSet<i32>,
     /// The directory that a new replica gets at first.
     directories: HashMap<i32, Uuid>,
 }

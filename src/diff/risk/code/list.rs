@@ -10,6 +10,7 @@ use crate::diff::risk::{AssessedDifference, Difference, Risk, RiskCode, RiskLeve
 use crate::model::effective_configs::{Config, SharedUnseen, UnseenConfigs};
 use crate::model::known::Known;
 use itertools::Itertools as _;
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -73,18 +74,18 @@ impl Dependence {
 pub(in crate::diff::risk) struct Premise {
     pub(in crate::diff::risk) holds: Config<bool>,
     /// A clause that can follow "if".
-    if_true: &'static str,
+    if_true: Cow<'static, str>,
     /// Its opposite, which can follow "unless".
-    if_false: &'static str,
+    if_false: Cow<'static, str>,
 }
 
 impl Premise {
     pub(in crate::diff::risk) fn new(
         holds: Config<bool>,
-        if_true: &'static str,
-        if_false: &'static str,
+        if_true: impl Into<Cow<'static, str>>,
+        if_false: impl Into<Cow<'static, str>>,
     ) -> Self {
-        Self { holds, if_true, if_false }
+        Self { holds, if_true: if_true.into(), if_false: if_false.into() }
     }
 
     /// For one that Kafka's defaults never meet.
@@ -97,7 +98,7 @@ impl Premise {
     }
 
     fn describe(&self, holds: bool) -> String {
-        String::from(if holds { self.if_true } else { self.if_false })
+        if holds { self.if_true.to_string() } else { self.if_false.to_string() }
     }
 }
 

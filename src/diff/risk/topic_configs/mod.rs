@@ -5,6 +5,7 @@ mod unseen;
 
 use super::config_view::Resolved;
 use super::configs::Transition;
+use super::new_partitions::Replicas;
 use super::values::ValueChange;
 use super::{Assumption, Premise, Reach, RiskAssessor, RiskCode, RiskCode as R, RiskList, RiskSet};
 use crate::base::text::{Thousands, counted};
@@ -14,8 +15,9 @@ use crate::model::effective_configs::keys::{
     CLEANUP_POLICY, CleanupPolicy, ConfigType as _, Key, Limit, RETENTION_BYTES, RETENTION_MS,
 };
 use crate::model::effective_configs::{Config, NO_NODE};
-use crate::model::known::{Known, KnownPartition, KnownTopic, NotKnown, is_any_true};
+use crate::model::known::{Known, KnownTopic, NotKnown, is_any_true};
 use itertools::Itertools as _;
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, PoisonError};
 
@@ -188,7 +190,7 @@ impl RiskAssessor<'_> {
         risks: &mut TopicRisks,
     ) -> Known<()> {
         if change.values.name == MIN_ISR_KEY {
-            return self.rate_min_isr(change, code, &mut risks.certain);
+            return self.rate_min_isr(change, code, risks);
         }
         if code == R::ConfigChanged || change.values.danger.is_none() {
             risks.certain.insert(code);
@@ -217,7 +219,7 @@ impl RiskAssessor<'_> {
     }
 
     /// The brokers, grouped by the defaults that [`Self::rate_on_node`] reads.
-    fn cleanup_groups(&self) -> &[Vec<i32>] {
+    pub(super) fn cleanup_groups(&self) -> &[Vec<i32>] {
         self.cleanup_groups.get_or_init(|| {
             let mut groups = HashMap::<_, Vec<i32>>::new();
             for broker in self.broker_ids() {
@@ -383,34 +385,30 @@ impl RiskAssessor<'_> {
         &self,
         change: &TopicChange<'_>,
         code: RiskCode,
-        codes: &mut RiskSet,
+        risks: &mut TopicRisks,
     ) -> Known<()> {
         let [Some(old), Some(new)] = change.values.numbers().map(|it| it.map(|n| n as i32)) else {
-            codes.insert(code);
+            risks.certain.insert(code);
             return Ok(());
         };
 
-        let mut rate = |partition: KnownPartition<'_>| {
-            let replicas = i32::try_from(partition.replication_factor()?).unwrap_or(i32::MAX);
-            // A write never waits for more replicas than there are.
-            if new < old.min(replicas) {
-                codes.insert(code);
-            }
-            if old < new && (old..=new).contains(&replicas) {
-                codes.insert(R::MinIsrAboveReplicas);
-            }
-            if old < new && partition.refuses_writes(new)? && !partition.refuses_writes(old)? {
-                codes.insert(R::UnderMinIsr);
-            }
-            Ok(())
+        let mut rate = |code, test: &dyn Fn(Replicas<'_>) -> Known<bool>| {
+            self.has_partition_where(change.topic, test).map(|premise| risks.add(code, premise))
         };
-        let mut rated = Ok(());
-        for partition in change.topic.partitions() {
-            rated = rated.and(rate(partition));
-        }
+        let rated = match new.cmp(&old) {
+            // A write never waits for more replicas than there are.
+            Ordering::Less => rate(code, &|it| Ok(new < it.count()?)),
+            Ordering::Equal => Ok(()),
+            Ordering::Greater => {
+                let needs_all = |it: Replicas<'_>| Ok((old..=new).contains(&it.count()?));
+                let stops =
+                    |it: Replicas<'_>| Ok(it.refuse_writes(new)? && !it.refuse_writes(old)?);
+                rate(R::MinIsrAboveReplicas, &needs_all).and(rate(R::UnderMinIsr, &stops))
+            }
+        };
 
-        if rated.is_ok() && codes.is_empty() {
-            codes.insert(R::ConfigChanged);
+        if rated.is_ok() && risks.certain.is_empty() {
+            risks.certain.insert(R::ConfigChanged);
         }
         rated
     }

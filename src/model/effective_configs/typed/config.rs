@@ -1,6 +1,7 @@
 //! A value that may be only a guess, and that cannot be read without recording so.
 
 use super::{UnseenConfigs, WhyUnseen};
+use crate::model::effective_configs::NO_NODE;
 use std::sync::Arc;
 
 /// The value of a config, or of anything that follows from it: known, one of some candidates, or
@@ -62,6 +63,11 @@ impl<T: PartialEq> Config<T> {
     /// Why it is a guess.
     pub(crate) fn unseen(&self) -> Option<&UnseenConfigs> {
         self.guess.as_ref().map(|guess| &*guess.unseen)
+    }
+
+    /// Whether it is unknown, and not one of some candidates.
+    pub(crate) fn could_be_any(&self) -> bool {
+        self.guess.as_ref().is_some_and(|guess| guess.others.is_none())
     }
 
     /// Whether the inputs do not rule this value out.
@@ -143,6 +149,16 @@ impl<T: PartialEq> Config<T> {
             Some(None) => values.into_iter().all(|it| derive(&it) == first),
         };
         is_unanimous.then_some(first)
+    }
+
+    /// For the value of `key` on a broker that Kafka may not choose for a new partition. A guess
+    /// decides nothing as it is.
+    pub(crate) fn if_chosen(self, key: &'static str, otherwise: T) -> Self {
+        if self.guess.is_some() {
+            return self;
+        }
+        let unseen = UnseenConfigs::of_key(key, NO_NODE, WhyUnseen::Placement, None);
+        Self::one_of(otherwise, [self.first], &Arc::new(unseen))
     }
 
     /// Takes an unknown value to be the likeliest or one of `values`.

@@ -39,6 +39,8 @@ pub(crate) enum WhyUnseen {
     PendingEdit,
     /// The broker may use seven days instead (KAFKA-17584).
     MayBeDropped,
+    /// It is that of a broker which Kafka may or may not choose for a previewed partition.
+    Placement,
 }
 
 impl WhyUnseen {
@@ -76,6 +78,10 @@ impl WhyUnseen {
             Self::MayBeDropped => {
                 "Up to Kafka 3.8.0, it can be 7 days whatever the file says (KAFKA-17584). To be \
                  sure, set it in milliseconds in the files, and restart the brokers"
+            }
+            Self::Placement => {
+                "The brokers' values differ, and Kafka chooses the brokers of a new partition. To \
+                 choose them yourself, add --replica-assignment to the command in the script"
             }
         };
         Some(sentence.to_owned())

@@ -5,6 +5,7 @@ mod harms;
 mod recorded;
 mod refusals;
 mod requests;
+mod stand_ins;
 mod syntax;
 
 use crate::cli::{RunOutput, arg, items, kraftlens};
@@ -284,82 +285,6 @@ fn a_broker_that_is_down_gives_a_new_topic_no_risk() {
         );
         assert_eq!(cluster.changes(script), ["added topic:new []"]);
     }
-}
-
-#[test]
-fn the_default_of_one_broker_is_a_risk_only_if_every_placement_has_it() {
-    let create = |replicas: i32| {
-        let min_isr = config(4, "1", "min.insync.replicas", Some(&replicas.to_string()));
-        let script = format!("kafka-topics --create --topic new --replication-factor {replicas}");
-        Cluster::with(KAFKA_4_1, &[min_isr]).changes(script)
-    };
-    assert_eq!(create(2), ["added topic:new []"]);
-    assert_eq!(create(3), ["added topic:new [min-isr-above-replicas]"]);
-}
-
-#[test]
-fn a_default_size_is_used_only_if_it_is_known() {
-    let cluster = Cluster::new();
-    let script = "kafka-topics --create --topic new";
-    let sizes = |document: &Value| {
-        let fields = items(&document["changes"][0]["fields"]).iter();
-        let sizes = fields.filter(|field| field["after"].is_number());
-        sizes
-            .map(|field| format!("{}={}", field["name"].as_str().unwrap(), field["after"]))
-            .join(" ")
-    };
-
-    let unknown = cluster.json(script, &[]);
-    assert_eq!(sizes(&unknown), "");
-    assert_eq!(summarize(&unknown), ["added topic:new [single-replica]"]);
-    assert!(unknown["changes"][0]["risks"][0]["condition"].is_string(), "{unknown}");
-
-    let assumed = ["--assume=default.replication.factor=3", "--assume=num.partitions=6"];
-    let known = cluster.json(script, &assumed);
-    assert_eq!(sizes(&known), "partitions=6 replicationFactor=3");
-    assert_eq!(summarize(&known), ["added topic:new []"]);
-
-    let without_count =
-        cluster.preview(format!("{script} --replication-factor 3"), &["--fail-on=low"]);
-    assert_eq!(without_count.status, 0, "{}", without_count.err);
-}
-
-#[test]
-fn a_recreated_topic_may_lose_replicas_to_the_default() {
-    let script = "kafka-topics --delete --topic ledger\nkafka-topics --create --topic ledger";
-    let lost = |options: &[&str]| {
-        let document = Cluster::new().json(script, options);
-        let mut risks = items(&document["changes"]).iter().flat_map(|it| items(&it["risks"]));
-        risks.find(|risk| risk["code"] == "replicas-lost").map(|risk| risk["condition"].is_string())
-    };
-    assert_eq!(lost(&[]), Some(true));
-    assert!(lost(&["--assume=default.replication.factor=2"]).is_some());
-    assert_eq!(lost(&["--assume=default.replication.factor=3"]), None);
-}
-
-#[test]
-fn a_min_isr_may_need_all_replicas_of_the_default() {
-    let status = |min_isr: &str, options: &[&str]| {
-        let cluster =
-            Cluster::with(KAFKA_4_1, &[config(4, "", "min.insync.replicas", Some(min_isr))]);
-        let options = [&["--fail-on=min-isr-above-replicas"], options].concat();
-        cluster.preview("kafka-topics --create --topic new", &options).status
-    };
-    assert_eq!(status("3", &[]), 2);
-    assert_eq!(status("1", &[]), 0);
-    assert_eq!(status("3", &["--assume=default.replication.factor=3"]), 1);
-    assert_eq!(status("2", &["--assume=default.replication.factor=3"]), 0);
-
-    let gate = ["--fail-on=min-isr-above-replicas", "--only=topic:new"];
-    let create = "kafka-topics --create --topic new";
-    assert_eq!(Cluster::new().preview(create, &gate).status, 2, "both values are unseen");
-
-    let one_broker = Cluster::at(&samples().join("kafka-3.9.2-static/controller-3001"));
-    let script = format!(
-        "kafka-configs --alter --entity-type brokers --entity-default \
-         --add-config min.insync.replicas=2\n{create}"
-    );
-    assert_eq!(one_broker.preview(script, &gate).status, 0);
 }
 
 #[test]
