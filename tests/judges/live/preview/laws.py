@@ -1,11 +1,13 @@
 """Compares the preview of a recorded script with what Kafka made of it."""
 
 import json
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from judges.live.preview.author import BROKERS
 from judges.live.preview.recording import Outcome, read_outcomes
 from judges.support import kraftlens
 
@@ -24,9 +26,12 @@ ACL_KEYS = [
     "host",
 ]
 RISKS_OF_PLACEMENT = {"single-rack", "rack-tolerance-lost"}
-# If the brokers' cleanup policies differ, the placement decides between these two.
-RISKS_OF_GROWTH = {"partitions-added", "keyed-partitions-added"}
 MIN_ISR_RISK = "min-isr-above-replicas"
+# If the brokers differ in these, the placement decides. Each has its key on a topic and on a broker.
+CONFIGS_OF_RISKS = {
+    MIN_ISR_RISK: ("min.insync.replicas", "min.insync.replicas"),
+    "keyed-partitions-added": ("cleanup.policy", "log.cleanup.policy"),
+}
 DELETIONS = {"topic-removed", "topic-recreated"}
 LASTING_HARMS = DELETIONS | {"retention-cut", "cleanup-changed"}
 # Each password in a script contains one of these.
@@ -193,28 +198,48 @@ class Trial:
                 yield f"another value: {real['kind']}", details
 
     def judge_risks(self, real: list[Change], previewed: list[Change]) -> Iterator[Fault]:
-        new_topics = {name_of(it) for it in real if is_new_topic(it)}
         for keys in (["risks"], ["risks", "possibleRisks"]):
             ours = risks_by_owner(previewed, keys)
             for (owner, code), level in risks_by_owner(real, keys).items():
                 if ours.get((owner, code), -1) >= level:
                     continue
-                is_growth = code in RISKS_OF_GROWTH and (owner, "partitions-added") in ours
-                # Kafka places a new topic at random, so the default of one broker is no certain
-                # risk. The preview must still have it as a possible one.
-                is_by_chance = keys == ["risks"] and code == MIN_ISR_RISK and owner in new_topics
-                if (is_growth and self.has_broker_with_own("log.cleanup.policy")) or (
-                    is_by_chance and self.has_broker_with_own("min.insync.replicas")
-                ):
+                # The preview must still have such a risk as a possible one.
+                if keys == ["risks"] and self.is_by_chance(real, owner, code):
                     self.checks.append("risks that depend on the placement")
                 else:
                     yield f"a risk is missing or lower: {code}", f"{owner} in {keys[-1]}"
 
-    def has_broker_with_own(self, key: str) -> bool:
+    def is_by_chance(self, real: list[Change], owner: str, code: str) -> bool:
+        """Whether Kafka has placed new partitions, and could have done so without this risk."""
+        topic = owner.removeprefix("topic:")
+        changes = (it for it in real if is_new_partition(it) and it["topic"] == topic)
+        sizes = [len(values_of(it)["replicas"][1]) for it in changes]
+        for change in real:
+            if name_of(change) == owner and is_new_topic(change):
+                sizes.append(values_of(change)["replicationFactor"][1])
+        if code not in CONFIGS_OF_RISKS or not sizes or self.assigns_replicas(topic):
+            return False
+
+        topic_key, broker_key = CONFIGS_OF_RISKS[code]
         state = self.folder / "after.checkpoint"
         rows = json.loads(kraftlens.output(self.binary, "list", state, "configs", "-o", "json"))
-        of_brokers = [it for it in rows["rows"] if it["type"] == "BROKER" and it["resource"]]
-        return any(it["name"] == key for it in of_brokers)
+        values = {(it["type"], it["resource"], it["name"]): it["value"] for it in rows["rows"]}
+        if ("TOPIC", topic, topic_key) in values:
+            return False
+
+        def is_risky(broker: int) -> bool:
+            default = values.get(("BROKER", "", broker_key))
+            value = values.get(("BROKER", str(broker), broker_key), default)
+            if value is None:
+                return False
+            return int(value) >= sizes[0] if code == MIN_ISR_RISK else "compact" in value
+
+        return sizes[0] <= sum(not is_risky(it) for it in BROKERS) < len(BROKERS)
+
+    def assigns_replicas(self, topic: str) -> bool:
+        commands = (self.folder / self.file).read_text().replace("\\\n", " ").splitlines()
+        names_topic = re.compile(rf"--topic[ =]+['\"]?{re.escape(topic)}(['\"\s]|$)").search
+        return any("--replica-assignment" in it and names_topic(it) for it in commands)
 
     def judge_steps(self, previewed: list[Change]) -> Iterator[Fault]:
         """Some harms count even if a later line undoes them."""
