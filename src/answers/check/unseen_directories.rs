@@ -164,10 +164,10 @@ fn find_unseen_retention(Assessment { cluster, diagnosis, .. }: &Assessment) -> 
         let configs = EffectiveConfigs::new(diagnosis.audited_state.image(), node.config.as_ref());
         for (disk, dir) in node.partition_dirs() {
             for &assumption in logs.get(&disk.path.join(&*dir.name)).into_iter().flatten() {
-                let ask = |configs| rules_out_retention(&configs, assumption, dir.topic(), id.0);
-                // `--assume` can confirm the guess, but a finding needs the file.
-                if ask(configs.with_assumptions()).may_be(&true) {
-                    ask(configs).open(&mut unseen);
+                let guess = rules_out_retention(&configs, assumption, dir.topic(), id.0);
+                // Only the file goes into the comparison of replicas, so `--assume` is no help.
+                if !guess.is_fillable() || configs.open_file_text(id.0, &mut unseen).is_some() {
+                    guess.open(&mut unseen);
                 }
             }
         }

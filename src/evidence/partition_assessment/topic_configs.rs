@@ -89,9 +89,12 @@ pub(crate) fn rules_out_retention(
         return never_deletes;
     }
 
-    let has_limit = Config::any([RETENTION_MS, RETENTION_BYTES].map(|key| {
+    let [by_time, by_size] = [RETENTION_MS, RETENTION_BYTES].map(|key| {
         let limit = configs.get_for_topic(key, topic, broker);
         limit.map_among([Limit::new(0), Limit::NONE], |limit| *limit != Limit::NONE)
-    }));
+    });
+    // A hidden size limit has explained the start without a look at the age of the messages.
+    let is_size_hidden = by_size.clone().unless_hidden().is_none();
+    let has_limit = if is_size_hidden { by_size } else { Config::any([by_time, by_size]) };
     Config::any([never_deletes, has_limit.map(|has| !has)])
 }

@@ -274,9 +274,8 @@ fn a_log_that_starts_late_passes_only_with_a_file_that_has_retention_on() {
     assert_eq!(Inputs::new(&node).with_files(&excerpt).run(&question).status, 0);
 
     let assumed = Inputs::new(&node).with_option("--assume", "defaults").run(&question);
-    assert_eq!(assumed.status, 0);
-    let unlimited = Inputs::new(&node).with_option("--assume", "log.cleanup.policy=compact");
-    assert_eq!(unlimited.run(&question).status, 2);
+    assert_eq!(assumed.status, 2);
+    assert!(!assumed.out.contains("Add `--assume"), "{}", assumed.out);
 
     std::fs::write(&excerpt, "node.id=2\nconfig.providers=env\nlog.cleanup.policy=${env:P}\n")
         .unwrap();
@@ -291,11 +290,12 @@ fn a_log_that_starts_late_passes_only_with_a_file_that_has_retention_on() {
 
     // This topic inherits its retention, and now nothing records its start.
     std::fs::remove_file(node.join("d2/orders-0/leader-epoch-checkpoint")).unwrap();
-    let status_with = |retention: &str| {
+    let status_with = |(time, size): (&str, &str)| {
         let text = "node.id=2\nconfig.providers=env\nlog.cleanup.policy=delete\n";
-        let text = format!("{text}log.retention.bytes=-1\nlog.retention.ms={retention}\n");
+        let text = format!("{text}log.retention.bytes={size}\nlog.retention.ms={time}\n");
         std::fs::write(&excerpt, text).unwrap();
         Inputs::new(&node).with_files(&excerpt).run(&question).status
     };
-    assert_eq!(["86400000", "-1", "${env:P}"].map(status_with), [0, 1, 2]);
+    let limits = [("86400000", "-1"), ("-1", "-1"), ("${env:P}", "-1"), ("86400000", "${env:P}")];
+    assert_eq!(limits.map(status_with), [0, 1, 2, 2]);
 }
