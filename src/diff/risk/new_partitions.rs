@@ -171,44 +171,51 @@ impl RiskAssessor<'_> {
         &self,
         topic: KnownTopic<'t>,
     ) -> Known<Vec<(KnownPartition<'t>, Config<i32>)>> {
+        let running = &self.after.stand_ins().brokers;
         let mut hosts = BTreeMap::new();
-        let mut placed_by_kafka = None;
+        let mut with_choice = None;
         for partition in topic.partitions() {
             let replicas = partition.target_replicas()?;
-            let count = replicas.len();
-            if count >= 2 {
-                hosts.extend(replicas.into_iter().map(|broker| ((count, broker), partition)));
-                if self.is_placed_by_kafka(partition) {
-                    placed_by_kafka = Some((count, partition));
+            match replicas.len() {
+                ..2 => {}
+                count if count < running.len() && self.is_placed_by_kafka(partition) => {
+                    with_choice = Some((count, partition));
                 }
+                count => hosts.extend(replicas.into_iter().map(|id| ((count, id), partition))),
             }
         }
 
-        let hosts = hosts.into_iter().map(|((count, broker), it)| (count, broker, it, true));
-        let others = placed_by_kafka.into_iter().flat_map(|(count, it)| {
-            self.after.stand_ins().brokers.iter().map(move |&broker| (count, broker, it, false))
-        });
-
-        let resource = topic.config_resource();
-        let min_isr_on = |broker| {
-            let resolved = self.configs_after.of_topic(&resource, broker, MIN_ISR_KEY)?;
-            let value = &resolved.reading.value;
-            Ok(value.map(|text| text.as_deref().and_then(|it| MIN_ISR.parse(it)).unwrap_or(1)))
-        };
         let mut all = Vec::new();
         let mut seen = Vec::new();
-        for (count, broker, partition, is_host) in hosts.chain(others) {
-            let key = (count, min_isr_on(broker)?);
-            if !seen.contains(&key) {
-                let value = key.1.clone();
+        let mut add = |count: usize, partition, value: Config<i32>, is_certain: bool| {
+            if !seen.iter().any(|(size, other)| *size == count && *other == value) {
+                seen.push((count, value.clone()));
                 all.push((
                     partition,
-                    if is_host { value } else { value.if_chosen(MIN_ISR_KEY, 1) },
+                    if is_certain { value } else { value.if_chosen(MIN_ISR_KEY, 1) },
                 ));
-                seen.push(key);
+            }
+        };
+        for ((count, broker), partition) in hosts {
+            add(count, partition, self.min_isr_on(topic, broker)?, true);
+        }
+        if let Some((count, partition)) = with_choice {
+            let values = running.iter().map(|broker| self.min_isr_on(topic, *broker));
+            let mut values = values.collect::<Known<Vec<_>>>()?;
+            // Every placement has values that are at least as high as the lowest.
+            values.sort_by_key(|value| value.known().map_or((1, true), |known| (*known, false)));
+            for (rank, value) in values.into_iter().enumerate() {
+                add(count, partition, value, rank < count);
             }
         }
         Ok(all)
+    }
+
+    fn min_isr_on(&self, topic: KnownTopic<'_>, broker: i32) -> Known<Config<i32>> {
+        let resolved =
+            self.configs_after.of_topic(&topic.config_resource(), broker, MIN_ISR_KEY)?;
+        let value = &resolved.reading.value;
+        Ok(value.map(|text| text.as_deref().and_then(|it| MIN_ISR.parse(it)).unwrap_or(1)))
     }
 
     /// Whether any partition of a topic passes a test.

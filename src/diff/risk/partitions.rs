@@ -297,7 +297,8 @@ pub(super) fn rate_each_min_isr(
     }
     let candidates = min_isr.among(1..=highest_unseen_min_isr(partition.replication_factor()?));
     let describe = |meant: &[&i32], _: &[&i32]| {
-        format!("the brokers' {MIN_ISR_KEY} is {}", meant.iter().sorted().join(" or "))
+        let values = meant.iter().sorted().join(" or ");
+        format!("{} {MIN_ISR_KEY} is {values}", min_isr.describe_owner())
     };
     found.rate_each(&candidates, describe, |value, found| rate(*value, found))
 }

@@ -415,11 +415,11 @@ impl RiskAssessor<'_> {
 }
 
 pub(super) fn compaction_premise(compacts: Config<bool>) -> Premise {
-    Premise::new(
-        compacts,
-        "the brokers' log.cleanup.policy includes compact",
-        "the brokers' log.cleanup.policy is delete",
-    )
+    if let Some(known) = compacts.known() {
+        return Premise::known(*known);
+    }
+    let if_true = format!("{} log.cleanup.policy includes compact", compacts.describe_owner());
+    Premise::new(compacts, if_true, "the brokers' log.cleanup.policy is delete")
 }
 
 /// The highest min ISR that the brokers of these topics are taken to have, if it was not seen.

@@ -161,6 +161,16 @@ impl<T: PartialEq> Config<T> {
         Self::one_of(otherwise, [self.first], &Arc::new(unseen))
     }
 
+    /// Who has a candidate, as the words before the name of the config.
+    pub(crate) fn describe_owner(&self) -> &'static str {
+        match self.unseen() {
+            Some(unseen) if unseen.reasons().all(|why| *why == WhyUnseen::Placement) => {
+                "Kafka chooses a broker whose"
+            }
+            _ => "the brokers'",
+        }
+    }
+
     /// Takes an unknown value to be the likeliest or one of `values`.
     pub(crate) fn among(&self, values: impl IntoIterator<Item = T>) -> Self
     where

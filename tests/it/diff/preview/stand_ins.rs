@@ -29,6 +29,13 @@ fn the_min_isr_of_one_broker_is_certain_only_if_every_placement_has_it() {
     let alike = alike.preview("kafka-topics --create --topic new", &[MIN_ISR_GATE]);
     assert!(alike.err.contains("Add `--assume default.replication.factor=1`"), "{}", alike.err);
 
+    let compacts = config(4, "2", "log.cleanup.policy", Some("compact"));
+    let mixed = Cluster::with(KAFKA_4_1, &[min_isr("1", 2), compacts]);
+    let script = "kafka-topics --create --topic new --replication-factor 2";
+    let mixed = mixed.preview(script, &[MIN_ISR_GATE, "--assume=defaults"]);
+    assert_eq!(mixed.status, 2);
+    assert!(mixed.out.contains("if Kafka chooses a broker whose min."), "{}", mixed.out);
+
     assert_eq!(create(3, "--replication-factor 3").status, 1);
     assert_eq!(create(2, "--replication-factor 3").status, 0);
     assert_eq!(create(2, "--replication-factor 2 --config min.insync.replicas=1").status, 0);
