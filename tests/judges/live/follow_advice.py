@@ -1,7 +1,7 @@
 """Follows the advice of `audit` on real Kafka, and asks real clients whether it helped.
 
 tests/judge follow_advice list                           the stories, and what each one does
-tests/judge follow_advice run KRAFTLENS OUT [STORY...]   runs them, by default all, in about 25 minutes
+tests/judge follow_advice run KRAFTLENS OUT [STORY...]   runs them, by default all, in about an hour
 
 Each story gets a new cluster. It makes a state, shows the trouble with a client, and follows the
 help. It then checks that Kafka accepts it, that the trouble is gone, and that `audit` says so.
