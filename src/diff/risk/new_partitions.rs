@@ -7,7 +7,7 @@ use super::partitions::rate_each_min_isr;
 use super::topic_configs::compaction_premise;
 use super::{MIN_SAFE_COPIES, Premise, RiskAssessor, RiskCode as R, RiskList};
 use crate::base::ids::Uuid;
-use crate::image::BrokerList;
+use crate::image::{BrokerList, StandIns};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::availability::coordinators::CoordinatorTopic;
 use crate::model::effective_configs::Config;
@@ -50,6 +50,31 @@ impl Replicas<'_> {
     }
 }
 
+/// Kafka's choice of the brokers of a new partition, which has `fewest` to `most` replicas.
+#[derive(Clone, Copy)]
+struct Choice<'a> {
+    stand_ins: &'a StandIns,
+    fewest: usize,
+    most: usize,
+}
+
+impl Choice<'_> {
+    fn among(self, brokers: &[i32]) -> impl Iterator<Item = i32> {
+        brokers.iter().copied().filter(move |broker| self.stand_ins.may_pick(*broker, self.most))
+    }
+
+    /// Sorts the candidates' values of a config, of which higher ones do more harm. Each comes with
+    /// whether every placement has one at least as high.
+    fn rank<T: Copy + Ord>(
+        self,
+        mut values: Vec<Config<T>>,
+        harmless: T,
+    ) -> impl Iterator<Item = (Config<T>, bool)> {
+        values.sort_by_key(|it| it.known().map_or((harmless, true), |known| (*known, false)));
+        values.into_iter().enumerate().map(move |(rank, value)| (value, rank < self.fewest))
+    }
+}
+
 impl RiskAssessor<'_> {
     pub(super) fn assess_new_topic(&self, id: Uuid, found: &mut RiskList) -> Known<()> {
         let Some(topic) = self.after.topic(id)? else { return Ok(()) };
@@ -82,18 +107,10 @@ impl RiskAssessor<'_> {
             return Ok(());
         }
 
-        let compacts = |broker| self.compacts(topic, broker).map(|it| it.holds);
-        let mut on_replicas = Vec::from_iter(new.list(BrokerList::Replicas)?.iter().map(compacts));
+        let on_replicas = self.compaction_on_replicas(new)?;
         if on_replicas.contains(&Ok(true.into())) {
             found.add(R::KeyedPartitionsAdded);
             return Ok(());
-        }
-        if self.is_placed_by_kafka(new) {
-            let running = &self.after.stand_ins().brokers;
-            let groups = self.cleanup_groups().iter();
-            for &broker in groups.filter_map(|group| group.iter().find(|id| running.contains(id))) {
-                on_replicas.push(Ok(compacts(broker)?.if_chosen("log.cleanup.policy", false)));
-            }
         }
 
         let on_replicas = on_replicas.into_iter().dedup().collect::<Known<Vec<_>>>()?;
@@ -101,6 +118,21 @@ impl RiskAssessor<'_> {
         found.add(R::PartitionsAdded);
         found.add_where(&compaction_premise(is_keyed), R::KeyedPartitionsAdded);
         Ok(())
+    }
+
+    fn compaction_on_replicas(&self, new: KnownPartition<'_>) -> Known<Vec<Known<Config<bool>>>> {
+        let compacts = |broker| self.compacts(new.topic(), broker).map(|it| it.holds);
+        let replicas = new.list(BrokerList::Replicas)?;
+        if !self.is_placed_by_kafka(new) {
+            return Ok(replicas.iter().map(compacts).collect());
+        }
+
+        let choice = self.choice_of(new.topic(), replicas.len());
+        let groups = self.cleanup_groups().iter();
+        let brokers = groups.flat_map(|group| choice.among(group).take(choice.fewest));
+        let values = choice.rank(brokers.map(compacts).try_collect()?, false);
+        let if_chosen = |value: Config<bool>| value.if_chosen("log.cleanup.policy", false);
+        Ok(values.map(|(it, is_certain)| Ok(if is_certain { it } else { if_chosen(it) })).collect())
     }
 
     /// For a partition with an unseen replication factor that replaces one with `former` replicas.
@@ -171,15 +203,14 @@ impl RiskAssessor<'_> {
         &self,
         topic: KnownTopic<'t>,
     ) -> Known<Vec<(KnownPartition<'t>, Config<i32>)>> {
-        let running = &self.after.stand_ins().brokers;
         let mut hosts = BTreeMap::new();
         let mut with_choice = None;
         for partition in topic.partitions() {
             let replicas = partition.target_replicas()?;
             match replicas.len() {
                 ..2 => {}
-                count if count < running.len() && self.is_placed_by_kafka(partition) => {
-                    with_choice = Some((count, partition));
+                count if self.is_placed_by_kafka(partition) => {
+                    with_choice = Some((count, partition))
                 }
                 count => hosts.extend(replicas.into_iter().map(|id| ((count, id), partition))),
             }
@@ -200,12 +231,11 @@ impl RiskAssessor<'_> {
             add(count, partition, self.min_isr_on(topic, broker)?, true);
         }
         if let Some((count, partition)) = with_choice {
-            let values = running.iter().map(|broker| self.min_isr_on(topic, *broker));
-            let mut values = values.collect::<Known<Vec<_>>>()?;
-            // Every placement has values that are at least as high as the lowest.
-            values.sort_by_key(|value| value.known().map_or((1, true), |known| (*known, false)));
-            for (rank, value) in values.into_iter().enumerate() {
-                add(count, partition, value, rank < count);
+            let choice = self.choice_of(topic, count);
+            let brokers = self.broker_ids();
+            let values = choice.among(&brokers).map(|broker| self.min_isr_on(topic, broker));
+            for (value, is_certain) in choice.rank(values.try_collect()?, 1) {
+                add(count, partition, value, is_certain);
             }
         }
         Ok(all)
@@ -224,18 +254,16 @@ impl RiskAssessor<'_> {
         topic: KnownTopic<'_>,
         test: impl Fn(Replicas<'_>) -> Known<bool>,
     ) -> Known<Premise> {
-        let Some(stand_in) = topic.partitions().next().filter(|_| self.has_unseen_factor(topic))
-        else {
+        if !self.has_unseen_factor(topic) {
             let passes = topic.partitions().map(|partition| test(Replicas::Of(partition)));
             return is_any_true(passes).map(Premise::known);
-        };
+        }
+        let Some(stand_in) = topic.partitions().next() else { return Ok(Premise::known(false)) };
 
-        let running = self.after.stand_ins().brokers.len();
+        let running = self.after.stand_ins().running.len();
         let mut factors = Vec::new();
         for factor in 1..=self.broker_ids().len() {
-            // The request succeeds only if a broker is back by then.
-            let in_sync = if running == 0 { factor } else { factor.min(running) };
-            if test(Replicas::WithFactor { stand_in, factor, in_sync })? {
+            if test(Replicas::WithFactor { stand_in, factor, in_sync: factor.min(running) })? {
                 factors.push(factor);
             }
         }
@@ -269,6 +297,13 @@ impl RiskAssessor<'_> {
     /// Whether it is a previewed topic that gets a replication factor which no input shows.
     pub(super) fn has_unseen_factor(&self, topic: KnownTopic<'_>) -> bool {
         self.after.stand_ins().replication_factors.contains(&topic.id())
+    }
+
+    /// `count` is the number of the stand-ins.
+    fn choice_of(&self, topic: KnownTopic<'_>, count: usize) -> Choice<'_> {
+        let (fewest, most) =
+            if self.has_unseen_factor(topic) { (1, usize::MAX) } else { (count, count) };
+        Choice { stand_ins: self.after.stand_ins(), fewest, most }
     }
 
     fn is_placed_by_kafka(&self, partition: KnownPartition<'_>) -> bool {

@@ -92,19 +92,21 @@ impl<'a> Cluster<'a> {
         let nodes = first.cluster().brokers().keys().copied().chain(voters);
         let releases = nodes.map(|node| possible_releases(first, node)).reduce(ReleaseRange::union);
         let configs = EffectiveConfigs::from_files(first, files);
+        let brokers = topics::Brokers::new(first, configs);
+        let stand_ins = brokers.to_stand_ins(first);
         let logins = files.iter().flat_map(find_logins);
         Self {
             first,
             files,
             state: state.clone(),
             releases: releases.unwrap_or_else(|| possible_releases(first, NO_NODE)),
-            brokers: topics::Brokers::new(first, configs),
+            brokers,
             topic_names: None,
             acls: None,
             node_passwords: logins.map(|login| (login.credential(), None)).collect(),
             line: 0,
             object_count: 0,
-            stand_ins: StandIns::default(),
+            stand_ins,
             refusals: Vec::new(),
             unmatched_removals: Vec::new(),
             names_log_dirs: false,
@@ -167,9 +169,7 @@ impl<'a> Cluster<'a> {
                 || topic.is_some_and(|topic| last.by_id(topic.id()).is_some())
         });
         Ok(Rehearsal {
-            state: self
-                .state
-                .with_stand_ins(StandIns { brokers: self.brokers.up, ..self.stand_ins }),
+            state: self.state.with_stand_ins(self.stand_ins),
             refusals: self.refusals,
             unmatched_removals: self.unmatched_removals,
             names_log_dirs: self.names_log_dirs,

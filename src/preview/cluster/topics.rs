@@ -7,7 +7,7 @@ use super::{Cluster, stand_in_id};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted};
 use crate::diff::expect::Assignment;
-use crate::image::{BrokerState, ConfigResource, Image, PartitionView, Topic};
+use crate::image::{BrokerState, ConfigResource, Image, PartitionView, StandIns, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::releases::Release;
@@ -35,7 +35,7 @@ const USUAL_REPLICAS: usize = 3;
 pub(super) struct Brokers {
     /// The most harmless first, so that a stand-in has only the risks of every placement.
     ids: Vec<i32>,
-    pub(super) up: BTreeSet<i32>,
+    up: BTreeSet<i32>,
     /// The directory that a new replica gets at first.
     directories: HashMap<i32, Uuid>,
 }
@@ -64,6 +64,15 @@ impl Brokers {
             (!brokers.up.contains(id), by_policy, by_min_isr)
         });
         brokers
+    }
+
+    /// The stand-ins before the first command.
+    pub(super) fn to_stand_ins(&self, image: &Image) -> StandIns {
+        let views = image.cluster().brokers().values().filter_map(|it| image.broker_view(it));
+        let has_racks = !views.map(|view| view.registration.rack.map(|it| it.to_str())).all_equal();
+        let running =
+            if self.up.is_empty() { self.ids.iter().copied().collect() } else { self.up.clone() };
+        StandIns { running, has_racks, ..StandIns::default() }
     }
 
     fn place(&self, replicas: usize) -> Result<Vec<i32>, Stop> {

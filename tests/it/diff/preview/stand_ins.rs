@@ -1,7 +1,7 @@
 //! A risk that depends on Kafka's placement, or on an unseen replication factor, is not certain.
 
 use super::{Cluster, KAFKA_4_1, summarize};
-use crate::cli::items;
+use crate::cli::{arg, items};
 use crate::support::builder::*;
 use crate::support::samples;
 use itertools::{Itertools as _, iproduct};
@@ -57,6 +57,65 @@ fn added_partitions_may_land_on_the_one_broker_that_compacts() {
     assert_eq!(grow("delete", ""), 0);
     assert_eq!(grow("compact", "--replica-assignment 1:2,2:3"), 1);
     assert_eq!(grow("compact", "--replica-assignment 1:2,2:1"), 0);
+}
+
+/// Broker 1 has a config of its own. `racks` are those of brokers 1 to 3.
+fn with_brokers_down(down: &[i32], racks: [&str; 3], own: (&str, &str)) -> Cluster {
+    let brokers = (1..).zip(racks);
+    let mut records =
+        Vec::from_iter(brokers.map(|(id, rack)| {
+            broker(id, 3, KAFKA_4_1, rack, &[]).set("Fenced", down.contains(&id))
+        }));
+    records.extend([
+        config(4, "1", own.0, Some(own.1)),
+        topic("pair", U),
+        partition(U, 0, &[2, 3]),
+    ]);
+    Cluster::with(KAFKA_4_1, &records)
+}
+
+// Checked with the StripedReplicaPlacer of Kafka 3.7.1, 3.9.2 and 4.4.0.
+#[test]
+fn a_broker_that_is_down_gets_replicas_for_its_rack_or_if_too_few_run() {
+    const RACKS: [&str; 3] = ["a", "b", "c"];
+    const ONE_RACK: [&str; 3] = ["a"; 3];
+    let create = "kafka-topics --create --topic new --replication-factor 2";
+    let grow = "kafka-topics --alter --topic pair --partitions 2";
+    let changes = [
+        (create, ("min.insync.replicas", "2"), MIN_ISR_GATE),
+        (grow, ("log.cleanup.policy", "compact"), "--fail-on=keyed-partitions-added"),
+    ];
+    let cases: [(&[i32], _, _); 7] = [
+        (&[1], RACKS, 2),
+        (&[1], ONE_RACK, 0),
+        (&[2], RACKS, 2),
+        (&[2], ONE_RACK, 1),
+        (&[1, 2], ONE_RACK, 2),
+        (&[1, 2, 3], RACKS, 2),
+        (&[1, 2, 3], ONE_RACK, 2),
+    ];
+    for ((script, own, gate), (down, racks, status)) in iproduct!(changes, cases) {
+        let cluster = with_brokers_down(down, racks, own);
+        let output = cluster.preview(script, &[gate, "--assume=defaults"]);
+        assert_eq!(output.status, status, "{down:?} of {racks:?}: {script}\n{}", output.out);
+    }
+}
+
+#[test]
+fn the_min_isr_of_one_broker_is_not_certain_if_the_controllers_factors_differ() {
+    let files = tempfile::tempdir().unwrap();
+    for (id, factor) in [(1, 2), (2, 2), (3, 2), (3001, 1), (3002, 2), (3003, 2)] {
+        let text = format!("node.id={id}\ndefault.replication.factor={factor}\n");
+        std::fs::write(files.path().join(format!("{id}.properties")), text).unwrap();
+    }
+    let status = |min_isrs: [i32; 3]| {
+        let alter = "kafka-configs --alter --entity-type brokers --add-config min.insync.replicas";
+        let lines = (1..).zip(min_isrs).map(|(id, it)| format!("{alter}={it} --entity-name {id}"));
+        let script = lines.chain(["kafka-topics --create --topic new".to_owned()]).join("\n");
+        let options = [MIN_ISR_GATE, "--only=topic:new", "--server-properties", arg(files.path())];
+        Cluster::at(&samples().join("after.checkpoint")).preview(script, &options).status
+    };
+    assert_eq!([[1, 3, 1], [3, 3, 3]].map(status), [2, 1]);
 }
 
 /// The codes about the min ISR under this key, of the risks that pass a test.
