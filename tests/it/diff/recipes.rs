@@ -17,9 +17,10 @@ fn run(heading: &str, index: usize, directory: &Path) -> (i32, String) {
     let page = std::fs::read_to_string(project().join("docs/scripts.md")).unwrap();
     let section = page.split("\n### ").find(|section| section.starts_with(heading)).expect(heading);
     let block = section.split("```sh\n").nth(index + 1).unwrap().split("```").next().unwrap();
+    let block = block.replace("/var/lib/kafka", "kafka").replace("/etc/kafka/", "");
     let binary = Path::new(env!("CARGO_BIN_EXE_kraftlens")).parent().unwrap();
     let output = Command::new("bash")
-        .args(["-ec", &block.replace("/var/lib/kafka", "kafka").replace("ssh node1 sudo ", "")])
+        .args(["-ec", &block.replace("ssh node1 sudo ", "")])
         .env_clear()
         .env("PATH", format!("{}:{}", binary.display(), std::env::var("PATH").unwrap()))
         .current_dir(directory)
@@ -98,6 +99,7 @@ fn write_script(directory: &Path, retention: &str) {
 fn pull_request_needs_fresh_copy_and_harmless_script() {
     let temp = tempfile::tempdir().unwrap();
     let node = temp.path().join("kafka/__cluster_metadata-0");
+    std::fs::write(temp.path().join("server.properties"), "node.id=1\n").unwrap();
     let records = small_cluster();
     let rate = |retention: &str| {
         write_script(temp.path(), retention);
